@@ -13,7 +13,7 @@
   <description>The distribution, the quickstart, and the tests of whole nodes.</description>
 
   <properties>
-    <!-- A folder with the parts of Java for another kind of processor, whose archive a release then has, too. -->
+    <!-- A directory with the Java modules of another architecture. If it is set, a release includes an archive for that architecture. -->
     <jmods/>
     <!-- The number of integration test classes that run at a time, and the JUnit tags that only deploy/edge-scenarios includes. -->
     <it.forks>3</it.forks>
@@ -180,7 +180,7 @@
           </execution>
         </executions>
       </plugin>
-      <!-- Manual pages and completion of shells, from the commands themselves. -->
+      <!-- Generates the manual pages and the shell completion from the command definitions. -->
       <plugin>
         <groupId>org.codehaus.mojo</groupId>
         <artifactId>exec-maven-plugin</artifactId>
@@ -201,7 +201,7 @@
           </execution>
         </executions>
       </plugin>
-      <!-- Helm itself, for ChartTest: a program beside the tests, not a library of theirs. -->
+      <!-- Fetches Helm for ChartTest, which runs it as a separate program and not from its class path. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
         <artifactId>maven-dependency-plugin</artifactId>
@@ -245,8 +245,8 @@
         </executions>
       </plugin>
       <!--
-        The tests of whole nodes (*IT) run against the distribution that the phase before has made. Most of their time they wait: two
-        at once, in an order that has short ones at its end.
+        The tests of whole nodes (*IT) run against the distribution that the package phase has built. They mostly wait, so several run
+        in parallel, in an order that ends with short ones.
       -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -258,7 +258,7 @@
           <argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djava.net.preferIPv4Stack=true</argLine>
           <trimStackTrace>false</trimStackTrace>
           <systemPropertyVariables>
-            <!-- With one dollar Maven would replace it, by nothing, before the plugin sees it. -->
+            <!-- With a single dollar sign, Maven would replace the property with an empty string before the plugin sees it. -->
             <trestle.fork>$${surefire.forkNumber}</trestle.fork>
             <trestle.distribution>${project.build.directory}/trestle</trestle.distribution>
             <trestle.jmods>${jmods}</trestle.jmods>
@@ -277,7 +277,7 @@
   </build>
 
   <profiles>
-    <!-- What a release has beside the package for Debian: mvn -B -DskipTests package -Prelease -->
+    <!-- Builds the release artifacts other than the Debian package: mvn -B -DskipTests package -Prelease -->
     <profile>
       <id>release</id>
       <build>
@@ -371,7 +371,7 @@
               </execution>
             </executions>
           </plugin>
-          <!-- What is in it: target/trestle.cdx.json -->
+          <!-- Writes the software bill of materials to target/trestle.cdx.json -->
           <plugin>
             <groupId>org.cyclonedx</groupId>
             <artifactId>cyclonedx-maven-plugin</artifactId>

@@ -59,7 +59,7 @@ public final class FeatureStorageRule {
 
     /** The classes that only describe writes, which another class commits. */
     private static final Set<String> BUILD_CHANGES = Set.of(
-            "jitsi.JsonData",
+            "jitsi.JsonMeetingData",
             "jitsi.avmoderation.AvModerationService",
             "jitsi.lobby.LobbyAdmissionRules",
             "jitsi.metadata.RoomMetadataService",

@@ -36,7 +36,7 @@ final class BridgePair implements AutoCloseable {
             try {
                 if (connected == null || !connected.open()) {
                     connected = TestComponent.connect(nodes.get(next++ % nodes.size()), domain, secret);
-                    connected.onStanza(this::heard);
+                    connected.onStanza(this::onStanza);
                     component = connected;
                 }
                 connected.message(peer, "p" + number, "pulse");
@@ -45,7 +45,7 @@ final class BridgePair implements AutoCloseable {
             }
         }
 
-        private void heard(TestComponent.Received stanza) {
+        private void onStanza(TestComponent.Received stanza) {
             if (stanza.text().equals("pulse") && !"error".equals(stanza.type())) {
                 received.incrementAndGet();
             }

@@ -54,14 +54,14 @@ record CallTimeline(CallRecord record) {
     private void lane(List<Picture.Shape> shapes, Kill kill, String guest, int top) {
         int bottom = top + LANE;
         shapes.add(words(12, bottom - 4, guest));
-        List<MediaSample> came = record.samples(kill, guest);
-        long[] sorted = came.stream()
+        List<MediaSample> samples = record.samples(kill, guest);
+        long[] sorted = samples.stream()
                 .mapToLong(MediaSample::bytes)
                 .filter(bytes -> bytes > 0)
                 .sorted()
                 .toArray();
         long max = sorted.length == 0 ? 1 : 2 * sorted[sorted.length / 2];
-        for (MediaSample each : came) {
+        for (MediaSample each : samples) {
             long at = each.at() - kill.at();
             int height = Math.toIntExact(HIGHEST * Math.min(max, each.bytes()) / max);
             if (at > -BEFORE_MILLIS && at <= AFTER_MILLIS && height > 0) {

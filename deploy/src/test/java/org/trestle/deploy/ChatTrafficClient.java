@@ -31,7 +31,7 @@ final class ChatTrafficClient implements AutoCloseable {
     private final String name;
     private final String password;
     private final List<NodeProcess> nodes;
-    private final MessageTracker letters;
+    private final MessageTracker tracker;
     private final Thread thread;
     private volatile boolean closed;
     private int next;
@@ -43,12 +43,12 @@ final class ChatTrafficClient implements AutoCloseable {
     private long confirmed;
     private long received;
 
-    ChatTrafficClient(String name, String password, List<NodeProcess> nodes, int first, MessageTracker letters) {
+    ChatTrafficClient(String name, String password, List<NodeProcess> nodes, int first, MessageTracker tracker) {
         this.name = name;
         this.password = password;
         this.nodes = nodes;
         this.next = first;
-        this.letters = letters;
+        this.tracker = tracker;
         this.thread = new Thread(this::runUntilClosed, "correspondent-" + name);
         thread.setDaemon(true);
         thread.start();
@@ -68,11 +68,11 @@ final class ChatTrafficClient implements AutoCloseable {
             if (!ready) {
                 return;
             }
-            MessageTracker.TrackedMessage letter = letters.write(name, to);
-            unacknowledged.add(letter);
+            MessageTracker.TrackedMessage tracked = tracker.write(name, to);
+            unacknowledged.add(tracked);
             try {
-                send("<message type='chat' id='" + letter.id + "' to='" + to + "@" + TestCluster.DOMAIN + "'><body>"
-                        + letter.id + "</body></message><r" + SM + "/>");
+                send("<message type='chat' id='" + tracked.id + "' to='" + to + "@" + TestCluster.DOMAIN + "'><body>"
+                        + tracked.id + "</body></message><r" + SM + "/>");
             } catch (IOException lost) {
                 drop();
             }
@@ -131,7 +131,7 @@ final class ChatTrafficClient implements AutoCloseable {
             sendLocked("<enable" + SM + "/>");
             await(in, "enabled");
             skip(in);
-            letters.arrived(name, node);
+            tracker.arrived(name, node);
             synchronized (this) {
                 unacknowledged.clear();
                 confirmed = 0;
@@ -171,9 +171,9 @@ final class ChatTrafficClient implements AutoCloseable {
             case "message" -> {
                 received++;
                 if (id != null && "error".equals(type)) {
-                    letters.returned(id);
+                    tracker.returned(id);
                 } else if (id != null) {
-                    letters.delivered(id);
+                    tracker.delivered(id);
                 }
             }
             case "iq" -> {
@@ -193,9 +193,9 @@ final class ChatTrafficClient implements AutoCloseable {
 
     private synchronized void acknowledged(long handled) {
         for (; confirmed < handled; confirmed++) {
-            MessageTracker.TrackedMessage letter = unacknowledged.poll();
-            if (letter != null) {
-                letters.acknowledged(letter);
+            MessageTracker.TrackedMessage tracked = unacknowledged.poll();
+            if (tracked != null) {
+                tracker.acknowledged(tracked);
             }
         }
     }

@@ -32,7 +32,7 @@ final class CutOffIT {
     private static final long EVERY_MILLIS = 50;
 
     /** Messages handled in the last second before the partition are duplicated if their acknowledgement was lost. */
-    private static final int TWICE = 20;
+    private static final int MAX_DUPLICATES = 20;
 
     private final TestResources closing = new TestResources();
     private Namespaces network;
@@ -160,7 +160,7 @@ final class CutOffIT {
                     return found.containsAll(wanted);
                 });
         found.retainAll(wanted);
-        int twice = found.size() - new HashSet<>(found).size();
-        assertTrue(twice <= TWICE, twice + " duplicates among " + wanted.size() + " " + what);
+        int duplicates = found.size() - new HashSet<>(found).size();
+        assertTrue(duplicates <= MAX_DUPLICATES, duplicates + " duplicates among " + wanted.size() + " " + what);
     }
 }

@@ -66,7 +66,7 @@ final class HistoriesIT {
     private final Path file = Path.of(System.getProperty("trestle.history", "target/history.txt"));
     private Fault.Environment scene;
     private HistoryFile history;
-    private UserTraffic people;
+    private UserTraffic userTraffic;
     private RoamingUser rover;
     private OperatorWrites writes;
 
@@ -127,7 +127,7 @@ final class HistoriesIT {
         List<InetSocketAddress> clients = cluster.nodes().stream()
                 .map(node -> new InetSocketAddress(node.address(), node.clientPort()))
                 .toList();
-        people = closing.add(new UserTraffic(passwords, ROOM, clients, line -> {}, history));
+        userTraffic = closing.add(new UserTraffic(passwords, ROOM, clients, line -> {}, history));
         rover = closing.add(new RoamingUser("rover@" + TestCluster.DOMAIN, "password of rover", clients, history));
         writes = new OperatorWrites(
                 cluster.nodes().stream().map(NodeProcess::directory).toList(), Duration.ofMillis(500), history);
@@ -174,24 +174,24 @@ final class HistoriesIT {
     }
 
     private void record() throws IOException, InterruptedException {
-        people.connect();
+        userTraffic.connect();
         scene.rollback().leaver().connect();
         scene.rollback().joiner().connect();
         rover.move();
-        Await.untilTrue(Await.TIMEOUT, () -> "all users are connected", people::isFullyConnected);
-        people.changePresence(PRESENCE_MILLIS);
+        Await.untilTrue(Await.TIMEOUT, () -> "all users are connected", userTraffic::isFullyConnected);
+        userTraffic.changePresence(PRESENCE_MILLIS);
         awaitClients();
-        people.send(EVERY_MILLIS);
+        userTraffic.send(EVERY_MILLIS);
         writes.start();
         List<Fault> faults = faults();
         for (int cycle = 0; cycle < CYCLES; cycle++) {
             applyFault(faults.get(cycle % faults.size()));
         }
         pause(500);
-        people.stopSending();
+        userTraffic.stopSending();
         writes.stop();
         awaitClients();
-        Await.untilTrue(Await.TIMEOUT, () -> "the last messages are delivered", people::isDelivered);
+        Await.untilTrue(Await.TIMEOUT, () -> "the last messages are delivered", userTraffic::isDelivered);
         writes.readAll();
     }
 
@@ -248,7 +248,7 @@ final class HistoriesIT {
     private void applyFault(Fault fault) throws IOException, InterruptedException {
         int node = fault.node(random);
         String name = scene.cluster().node(node).name();
-        people.reconnectToPreferredNodes();
+        userTraffic.reconnectToPreferredNodes();
         pause(500 + random.nextInt(1000));
         awaitClients();
         List<String> words = new ArrayList<>(List.of(fault.toString()));
@@ -277,7 +277,7 @@ final class HistoriesIT {
         Await.untilTrue(
                 Await.TIMEOUT,
                 () -> "all clients are connected and acknowledged",
-                () -> people.isAcknowledgedSince(now)
+                () -> userTraffic.isAcknowledgedSince(now)
                         && scene.rollback().leaver().isAcknowledgedSince(now)
                         && scene.rollback().joiner().isAcknowledgedSince(now));
     }

@@ -75,48 +75,48 @@ final class MessageTracker {
     /** The last node of each user. */
     private final Map<String, NodeProcess> places = new ConcurrentHashMap<>();
 
-    void arrived(String person, NodeProcess node) {
-        places.put(person, node);
+    void arrived(String user, NodeProcess node) {
+        places.put(user, node);
     }
 
     /** Marks the messages that a killed node may have held. */
     void killed(NodeProcess node) {
         long now = System.nanoTime();
-        for (TrackedMessage letter : all.values()) {
-            if (letter.delivered == 0
-                    && !letter.returned
-                    && now - letter.written < FRESH.toNanos()
-                    && (letter.sender == node || letter.receiver == node || places.get(letter.to) == node)) {
-                letter.killed = true;
+        for (TrackedMessage message : all.values()) {
+            if (message.delivered == 0
+                    && !message.returned
+                    && now - message.written < FRESH.toNanos()
+                    && (message.sender == node || message.receiver == node || places.get(message.to) == node)) {
+                message.killed = true;
             }
         }
     }
 
     TrackedMessage write(String from, String to) {
-        TrackedMessage letter =
+        TrackedMessage message =
                 new TrackedMessage("l" + numbers.incrementAndGet(), from, to, places.get(from), places.get(to));
-        all.put(letter.id, letter);
-        return letter;
+        all.put(message.id, message);
+        return message;
     }
 
-    void acknowledged(TrackedMessage letter) {
-        letter.acknowledged = true;
+    void acknowledged(TrackedMessage message) {
+        message.acknowledged = true;
     }
 
     void delivered(String id) {
-        TrackedMessage letter = all.get(id);
-        if (letter != null) {
-            synchronized (letter) {
-                letter.delivered++;
+        TrackedMessage message = all.get(id);
+        if (message != null) {
+            synchronized (message) {
+                message.delivered++;
             }
-            longest.accumulateAndGet(System.nanoTime() - letter.written, Math::max);
+            longest.accumulateAndGet(System.nanoTime() - message.written, Math::max);
         }
     }
 
     void returned(String id) {
-        TrackedMessage letter = all.get(id);
-        if (letter != null) {
-            letter.returned = true;
+        TrackedMessage message = all.get(id);
+        if (message != null) {
+            message.returned = true;
         }
     }
 
@@ -130,15 +130,15 @@ final class MessageTracker {
     }
 
     Count count() {
-        List<TrackedMessage> letters = new ArrayList<>(all.values());
+        List<TrackedMessage> messages = new ArrayList<>(all.values());
         return new Count(
-                letters.size(),
-                letters.stream().filter(letter -> letter.acknowledged).count(),
-                letters.stream().filter(letter -> letter.delivered > 0).count(),
-                letters.stream().filter(letter -> letter.returned).count(),
-                letters.stream()
-                        .mapToLong(letter -> Math.max(0, letter.delivered - 1))
+                messages.size(),
+                messages.stream().filter(message -> message.acknowledged).count(),
+                messages.stream().filter(message -> message.delivered > 0).count(),
+                messages.stream().filter(message -> message.returned).count(),
+                messages.stream()
+                        .mapToLong(message -> Math.max(0, message.delivered - 1))
                         .sum(),
-                letters.stream().filter(TrackedMessage::missing).count());
+                messages.stream().filter(TrackedMessage::missing).count());
     }
 }

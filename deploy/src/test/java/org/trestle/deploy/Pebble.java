@@ -27,7 +27,7 @@ final class Pebble implements AutoCloseable {
 
     private final Path folder;
     private final int port;
-    private final ServerProcess authority = new ServerProcess();
+    private final ServerProcess ca = new ServerProcess();
     private final ServerProcess dns = new ServerProcess();
 
     /** Uses {@code port} and the next three ports. */
@@ -72,9 +72,9 @@ final class Pebble implements AutoCloseable {
                 .put(
                         "PEBBLE_WFE_NONCEREJECT",
                         "0"); // Pebble would otherwise reject nonces at random; AcmeTest covers that deterministically.
-        authority.start(pebble, Path.of(file("log")));
+        ca.start(pebble, Path.of(file("log")));
         dns.awaitPort(new InetSocketAddress(HOST, port + 2));
-        authority.awaitPort(new InetSocketAddress(HOST, port));
+        ca.awaitPort(new InetSocketAddress(HOST, port));
     }
 
     String directory() {
@@ -131,7 +131,7 @@ final class Pebble implements AutoCloseable {
 
     @Override
     public void close() throws IOException {
-        authority.stop();
+        ca.stop();
         dns.stop();
     }
 }

@@ -19,12 +19,12 @@ import org.trestle.deploy.bridge.MessageFlow;
  * restarted.
  */
 final class RestartTraffic implements AutoCloseable {
-    private static final List<String> PEOPLE = List.of("alice", "bob", "carol");
+    private static final List<String> USERS = List.of("alice", "bob", "carol");
     private static final long EVERY_MILLIS = 20;
 
     private final TestResources closing = new TestResources();
-    private final MessageTracker letters = new MessageTracker();
-    private final List<ChatTrafficClient> people = new ArrayList<>();
+    private final MessageTracker tracker = new MessageTracker();
+    private final List<ChatTrafficClient> users = new ArrayList<>();
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
     private final TestCluster cluster;
     private final BridgeTraffic bridges;
@@ -33,7 +33,7 @@ final class RestartTraffic implements AutoCloseable {
     /** Starts the traffic once all clients are connected. */
     RestartTraffic(TestCluster cluster) {
         this.cluster = cluster;
-        for (String name : PEOPLE) {
+        for (String name : USERS) {
             cluster.addUser(name, name);
         }
         Map<String, String> secrets = Map.of(
@@ -44,22 +44,22 @@ final class RestartTraffic implements AutoCloseable {
         List<InetSocketAddress> ports =
                 Stream.of(1, 2, 3).map(cluster::components).toList();
         bridges = closing.add(new BridgeTraffic(secrets, ports, line -> {}));
-        for (int i = 0; i < PEOPLE.size(); i++) {
-            String name = PEOPLE.get(i);
-            people.add(closing.add(new ChatTrafficClient(name, name, cluster.nodes(), i, letters)));
+        for (int i = 0; i < USERS.size(); i++) {
+            String name = USERS.get(i);
+            users.add(closing.add(new ChatTrafficClient(name, name, cluster.nodes(), i, tracker)));
         }
         bridges.connect();
         Await.untilTrue(
                 Await.TIMEOUT,
                 () -> "all clients are connected",
-                () -> people.stream().allMatch(ChatTrafficClient::ready));
+                () -> users.stream().allMatch(ChatTrafficClient::ready));
         bridges.send(EVERY_MILLIS);
         timer.scheduleAtFixedRate(this::write, 0, EVERY_MILLIS, TimeUnit.MILLISECONDS);
     }
 
     private void write() {
         turn++;
-        people.get(turn % PEOPLE.size()).write(PEOPLE.get(turn / PEOPLE.size() % PEOPLE.size()));
+        users.get(turn % USERS.size()).write(USERS.get(turn / USERS.size() % USERS.size()));
     }
 
     /** Drains and restarts a node, and waits until the cluster has recovered. */
@@ -94,16 +94,16 @@ final class RestartTraffic implements AutoCloseable {
         bridges.stopSending();
         Await.untilTrue(
                 Await.TIMEOUT,
-                () -> "everything has arrived: " + letters.count() + " " + letters.missing(),
-                () -> letters.count().missing() == 0 && lost() == 0);
-        MessageTracker.Count count = letters.count();
+                () -> "everything has arrived: " + tracker.count() + " " + tracker.missing(),
+                () -> tracker.count().missing() == 0 && lost() == 0);
+        MessageTracker.Count count = tracker.count();
         System.out.println(what + ": " + count + "; the highest latency of a message was "
-                + letters.longest().toMillis() + " ms, of a stanza between call bridges "
+                + tracker.longest().toMillis() + " ms, of a stanza between call bridges "
                 + bridges.exchanges().stream()
                         .mapToLong(MessageFlow::longestMillis)
                         .max()
                         .orElse(0) + " ms");
-        assertTrue(count.delivered() > 100L * PEOPLE.size(), "users sent messages: " + count);
+        assertTrue(count.delivered() > 100L * USERS.size(), "users sent messages: " + count);
         for (MessageFlow exchange : bridges.exchanges()) {
             assertTrue(exchange.deliveredCount() > 0);
         }

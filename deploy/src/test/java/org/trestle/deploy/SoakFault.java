@@ -83,10 +83,10 @@ enum SoakFault {
     private static final Duration LIMIT = Duration.ofMinutes(10);
 
     /** The environment in which a fault is applied. */
-    record Environment(TestCluster cluster, Namespaces network, MessageTracker letters, Random random) {
+    record Environment(TestCluster cluster, Namespaces network, MessageTracker tracker, Random random) {
         void kill(NodeProcess node) throws IOException, InterruptedException {
             node.kill();
-            letters.killed(node);
+            tracker.killed(node);
         }
 
         NodeProcess any() {

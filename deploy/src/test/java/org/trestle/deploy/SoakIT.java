@@ -34,7 +34,7 @@ import org.trestle.deploy.bridge.OperatorWrites;
  * the default timing and a small heap. {@code deploy/soak} runs this test for any duration.
  */
 final class SoakIT {
-    private static final int PEOPLE = 6;
+    private static final int USER_COUNT = 6;
     private static final long EVERY_MILLIS = 200;
     private static final long WRITES_MILLIS = 500;
     /** The longest interval between faults. */
@@ -43,8 +43,8 @@ final class SoakIT {
     private static final String DEFAULTS = "trestle.cluster { election = 300 ms, lease = 2 s, submit = 5 s }";
 
     private final TestResources closing = new TestResources();
-    private final MessageTracker letters = new MessageTracker();
-    private final List<ChatTrafficClient> people = new ArrayList<>();
+    private final MessageTracker tracker = new MessageTracker();
+    private final List<ChatTrafficClient> users = new ArrayList<>();
     private final Map<SoakFault, List<Long>> recoveries = new EnumMap<>(SoakFault.class);
     private final long seed = Long.getLong("trestle.seed", System.nanoTime());
     private final Random random = new Random(seed);
@@ -67,7 +67,7 @@ final class SoakIT {
         // The nodes run for only a minute or two, so the optimizing compiler would cost more than it saves.
         cluster.nodes().forEach(node -> node.java("-XX:TieredStopAtLevel=1"));
         cluster.form();
-        for (int i = 0; i < PEOPLE; i++) {
+        for (int i = 0; i < USER_COUNT; i++) {
             cluster.addUser("person" + i, "password of " + i);
         }
         Map<String, String> secrets = new LinkedHashMap<>();
@@ -94,11 +94,11 @@ final class SoakIT {
         System.out.println("soak: seed " + seed);
         ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
         closing.add(timer::shutdownNow);
-        for (int i = 0; i < PEOPLE; i++) {
-            people.add(
-                    closing.add(new ChatTrafficClient("person" + i, "password of " + i, cluster.nodes(), i, letters)));
+        for (int i = 0; i < USER_COUNT; i++) {
+            users.add(
+                    closing.add(new ChatTrafficClient("person" + i, "password of " + i, cluster.nodes(), i, tracker)));
         }
-        timer.scheduleAtFixedRate(this::sendRandomMessage, 0, EVERY_MILLIS / PEOPLE, TimeUnit.MILLISECONDS);
+        timer.scheduleAtFixedRate(this::sendRandomMessage, 0, EVERY_MILLIS / USER_COUNT, TimeUnit.MILLISECONDS);
         bridges.connect();
         bridges.send(EVERY_MILLIS);
         writes.start();
@@ -127,18 +127,18 @@ final class SoakIT {
     }
 
     private void sendRandomMessage() {
-        people.get(random.nextInt(PEOPLE)).write("person" + random.nextInt(PEOPLE));
+        users.get(random.nextInt(USER_COUNT)).write("person" + random.nextInt(USER_COUNT));
     }
 
     private void applyFault(SoakFault mishap) throws IOException, InterruptedException {
-        SoakFault.Environment scene = new SoakFault.Environment(cluster, network, letters, random);
+        SoakFault.Environment scene = new SoakFault.Environment(cluster, network, tracker, random);
         mishap.apply(scene);
         long begun = System.nanoTime();
         scene.awaitServing(cluster.nodes());
         cluster.awaitHealthy();
         long millis = Duration.ofNanos(System.nanoTime() - begun).toMillis();
         recoveries.computeIfAbsent(mishap, first -> new ArrayList<>()).add(millis);
-        MessageTracker.Count count = letters.count();
+        MessageTracker.Count count = tracker.count();
         System.out.printf(
                 Locale.ROOT,
                 "soak: %s; recovered after %d ms; messages so far %d, not accounted for yet %d%n",
@@ -154,12 +154,12 @@ final class SoakIT {
         Await.untilTrue(
                 Await.TIMEOUT,
                 () -> "all nodes have recovered",
-                () -> people.stream().allMatch(ChatTrafficClient::ready));
+                () -> users.stream().allMatch(ChatTrafficClient::ready));
         long end = System.nanoTime() + Await.TIMEOUT.toNanos() / 2;
         Await.untilTrue(
                 Await.TIMEOUT,
                 () -> "messages have arrived",
-                () -> letters.count().missing() == 0 || System.nanoTime() > end);
+                () -> tracker.count().missing() == 0 || System.nanoTime() > end);
     }
 
     private String heading(int happened) {
@@ -181,13 +181,13 @@ final class SoakIT {
                         LocalDate.now(ZoneOffset.UTC),
                         Runtime.version(),
                         Runtime.getRuntime().availableProcessors(),
-                        PEOPLE,
+                        USER_COUNT,
                         happened);
     }
 
     private void report(int happened) throws IOException {
-        MessageTracker.Count count = letters.count();
-        List<MessageTracker.TrackedMessage> missing = letters.missing();
+        MessageTracker.Count count = tracker.count();
+        List<MessageTracker.TrackedMessage> missing = tracker.missing();
         missing.forEach(letter -> System.out.println("soak: lost: " + letter));
         List<MessageTracker.TrackedMessage> avoidable = missing.stream()
                 .filter(MessageTracker.TrackedMessage::isAvoidable)

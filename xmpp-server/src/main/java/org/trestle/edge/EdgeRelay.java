@@ -49,7 +49,7 @@ final class EdgeRelay implements LocalRelay, AlternateServers {
 
     /** @param services the edge's other ports, which must not be reachable through the relay */
     CompletionStage<Void> start(EdgeConfig config, RelayPlan plan, Set<Integer> services) {
-        RelaySightings observed = new RelaySightings(config, plan);
+        OutsideTrafficTracker observed = new OutsideTrafficTracker(config, plan);
         journal.observe(observed);
         sightings = observed::latest;
         String realm = plan.config().realm();

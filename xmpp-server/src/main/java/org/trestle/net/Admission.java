@@ -95,7 +95,7 @@ public final class Admission {
         }
 
         /** Stops counting a proxy's connection against the client that has used it. */
-        public void chargeToNobody() {
+        public void stopChargingClient() {
             connection.chargeTo(null);
         }
 

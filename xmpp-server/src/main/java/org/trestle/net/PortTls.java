@@ -37,16 +37,16 @@ public final class PortTls implements Supplier<SslContext> {
         if (!keys.needsJdkProvider()) {
             return preferred;
         }
-        SslContext made = jdkFallback;
-        if (made == null) {
+        SslContext created = jdkFallback;
+        if (created == null) {
             try {
-                made = factory.context(ServerTls.Provider.JDK);
+                created = factory.context(ServerTls.Provider.JDK);
             } catch (SSLException unusable) {
                 throw new IllegalStateException(
                         "cannot initialize the JDK's TLS provider: " + unusable.getMessage(), unusable);
             }
-            jdkFallback = made;
+            jdkFallback = created;
         }
-        return made;
+        return created;
     }
 }

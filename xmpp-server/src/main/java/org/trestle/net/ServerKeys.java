@@ -70,8 +70,8 @@ public final class ServerKeys extends X509ExtendedKeyManager {
     public @Nullable String chooseEngineServerAlias(
             String keyType, Principal @Nullable [] issuers, @Nullable SSLEngine engine) {
         Generation now = current;
-        String asked = engine == null ? OWN : serverName(engine);
-        String name = now.identities().containsKey(asked) ? asked : OWN;
+        String requestedName = engine == null ? OWN : serverName(engine);
+        String name = now.identities().containsKey(requestedName) ? requestedName : OWN;
         ServerIdentity identity = now.identities().get(name);
         boolean fits = identity != null && fits(keyType, identity.key().getAlgorithm());
         return fits ? now.number() + SEPARATOR + name : null;

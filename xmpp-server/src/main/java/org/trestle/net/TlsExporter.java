@@ -92,9 +92,9 @@ public final class TlsExporter {
         info.put((byte) context.length).put(context);
         HKDFBytesGenerator generator = new HKDFBytesGenerator(hash);
         generator.init(HKDFParameters.skipExtractParameters(secret, info.array()));
-        byte[] made = new byte[octets];
-        generator.generateBytes(made, 0, octets);
-        return made;
+        byte[] output = new byte[octets];
+        generator.generateBytes(output, 0, octets);
+        return output;
     }
 
     private static @Nullable Method find() {

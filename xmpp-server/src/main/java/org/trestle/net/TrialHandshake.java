@@ -54,12 +54,12 @@ public final class TrialHandshake {
                 pass(clientChannel, serverChannel);
                 pass(serverChannel, clientChannel);
             }
-            Throwable why = clientHandler.handshakeFuture().cause();
-            if (why == null) {
-                why = serverHandler.handshakeFuture().cause();
+            Throwable handshakeFailure = clientHandler.handshakeFuture().cause();
+            if (handshakeFailure == null) {
+                handshakeFailure = serverHandler.handshakeFuture().cause();
             }
-            if (why != null) {
-                return rootMessage(why);
+            if (handshakeFailure != null) {
+                return rootMessage(handshakeFailure);
             }
             return clientHandler.handshakeFuture().isSuccess() ? null : "the handshake does not complete";
         } finally {

@@ -29,16 +29,16 @@ public final class BackupMain {
         if (LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME) instanceof ch.qos.logback.classic.Logger root) {
             root.setLevel(Level.OFF); // Suppress log output, so that only the command's result is printed.
         }
-        List<String> words = new ArrayList<>(Main.decodeArguments(typed));
-        words.add(0, "backup");
-        words.removeIf(word -> word.startsWith("--node="));
-        int node = words.indexOf("--node"); // Every command accepts this option, but this command ignores it.
+        List<String> arguments = new ArrayList<>(Main.decodeArguments(typed));
+        arguments.add(0, "backup");
+        arguments.removeIf(word -> word.startsWith("--node="));
+        int node = arguments.indexOf("--node"); // Every command accepts this option, but this command ignores it.
         if (node >= 0) {
-            words.subList(node, Math.min(node + 2, words.size())).clear();
+            arguments.subList(node, Math.min(node + 2, arguments.size())).clear();
         }
         System.exit(new CommandDispatcher(List.of(BackupCommands.check()))
                 .run(
-                        new Invocation("trestle", words),
+                        new Invocation("trestle", arguments),
                         new LocalTerminal(Main.utf8(FileDescriptor.out), Main.utf8(FileDescriptor.err))));
     }
 }

@@ -30,18 +30,18 @@ public final class BridgeMain {
 
     private BridgeMain() {}
 
-    public static void main(String[] words) {
-        System.exit(Main.runOrFail(
-                () -> run(Main.decodeArguments(words), Main.utf8(FileDescriptor.out), Main.utf8(FileDescriptor.err))));
+    public static void main(String[] arguments) {
+        System.exit(Main.runOrFail(() ->
+                run(Main.decodeArguments(arguments), Main.utf8(FileDescriptor.out), Main.utf8(FileDescriptor.err))));
     }
 
-    static int run(List<String> words, PrintStream out, PrintStream err) {
-        if (words.contains("--help") || words.contains("-h")) {
+    static int run(List<String> arguments, PrintStream out, PrintStream err) {
+        if (arguments.contains("--help") || arguments.contains("-h")) {
             out.print(USAGE);
             return 0;
         }
         try {
-            Path file = Main.Arguments.of(words, USAGE).config();
+            Path file = Main.Arguments.of(arguments, USAGE).config();
             if (file == null) {
                 err.print(USAGE);
                 return 1;
@@ -55,8 +55,8 @@ public final class BridgeMain {
             }
             serve(bridge);
             return 0;
-        } catch (ConfigurationException wrong) {
-            err.println("trestle: cannot start the call bridge: " + wrong.getMessage());
+        } catch (ConfigurationException failure) {
+            err.println("trestle: cannot start the call bridge: " + failure.getMessage());
             return SystemdNotifier.configurationExitCode();
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();

@@ -54,7 +54,7 @@ import org.trestle.node.spaces.LiveCallCommands;
 import org.trestle.node.spaces.SpaceCommands;
 import org.trestle.node.ssh.SshCommands;
 import org.trestle.node.syslog.SyslogCommands;
-import org.trestle.node.turn.ClusterRefusalQuery;
+import org.trestle.node.turn.RelayRefusalCollector;
 import org.trestle.node.turn.TurnCapability;
 import org.trestle.node.turn.TurnControl;
 import org.trestle.node.xmpp.AccountsCapability;
@@ -87,17 +87,17 @@ final class Capabilities {
             ActivityMonitor watch,
             Journal journal,
             TurnControl turn,
-            ClusterRefusalQuery refusals,
+            RelayRefusalCollector refusals,
             AlarmCollector alarms,
             AlarmNotifier alarmsOut,
             DnsCommands.Dependencies dns,
             BridgeProbe probe,
             PortProbe portProbe,
             BridgeSetupCommands.Parts spaces,
-            SshCommands.Parts ssh,
-            BackupCommands.Parts backup,
+            SshCommands.Dependencies ssh,
+            BackupCommands.Dependencies backup,
             NodeDrain drain,
-            SupportCommands.Parts support,
+            SupportCommands.Dependencies support,
             EdgeCapability edges,
             SyslogCommands syslog,
             CertificateUsageCommands certificates,

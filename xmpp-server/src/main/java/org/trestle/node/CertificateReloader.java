@@ -38,9 +38,9 @@ final class CertificateReloader implements AutoCloseable {
 
     /** A dedicated thread, because a file may be on an unresponsive disk. */
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread made = new Thread(task, "certificates");
-        made.setDaemon(true);
-        return made;
+        Thread newThread = new Thread(task, "certificates");
+        newThread.setDaemon(true);
+        return newThread;
     });
 
     /** Creates the watcher. {@code renew} reloads all certificates, and runs on the thread of {@link NodeStateManager}. */

@@ -99,7 +99,7 @@ final class DataDirectoryOwnership {
                     ? ""
                     : " (" + (visible.equals(file) ? "it" : visible) + " belongs to "
                             + Files.getOwner(visible).getName() + ")";
-        } catch (IOException hidden) {
+        } catch (IOException exception) {
             return "";
         }
     }

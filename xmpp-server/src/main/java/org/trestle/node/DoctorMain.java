@@ -59,9 +59,9 @@ public final class DoctorMain {
         Main.Arguments arguments;
         try {
             arguments = Main.Arguments.of(others, SYNOPSIS);
-        } catch (ConfigurationException wrong) {
+        } catch (ConfigurationException failure) {
             return print(json, out, () -> {
-                throw new ConsoleException(String.valueOf(wrong.getMessage()).replace("\n", "; usage: "));
+                throw new ConsoleException(String.valueOf(failure.getMessage()).replace("\n", "; usage: "));
             });
         }
         List<Finding> findings;
@@ -88,8 +88,8 @@ public final class DoctorMain {
                         isPackaged ? StartCommand.packaged() : commandLine("run", arguments),
                         commandLine("doctor", arguments));
             }
-        } catch (ConfigurationException wrong) {
-            findings = List.of(StartupDiagnosis.invalidConfiguration(String.valueOf(wrong.getMessage())));
+        } catch (ConfigurationException failure) {
+            findings = List.of(StartupDiagnosis.invalidConfiguration(String.valueOf(failure.getMessage())));
         }
         DoctorReport verdict = new DoctorReport(findings, strict);
         return print(json, out, () -> verdict);
@@ -108,9 +108,9 @@ public final class DoctorMain {
                 .run(new Invocation("trestle", typed), new Help.OutputOnlyTerminal(out));
     }
 
-    /** Returns the command line that runs {@code verb} for the same node. */
-    private static String commandLine(String verb, Main.Arguments node) {
-        return "trestle " + verb + (node.config() == null ? "" : " --config " + node.config())
+    /** Returns the command line that runs {@code subcommand} for the same node. */
+    private static String commandLine(String subcommand, Main.Arguments node) {
+        return "trestle " + subcommand + (node.config() == null ? "" : " --config " + node.config())
                 + (node.data() == null ? "" : " --node " + node.data());
     }
 }

@@ -71,11 +71,11 @@ public final class EdgeMain {
             out.print(USAGE);
             return 0;
         }
-        String verb = words.isEmpty() ? "" : words.get(0);
-        boolean init = verb.equals("init");
+        String subcommand = words.isEmpty() ? "" : words.get(0);
+        boolean init = subcommand.equals("init");
         try {
             Map<String, String> options =
-                    options(init || verb.equals("run") ? words.subList(1, words.size()) : words, init);
+                    options(init || subcommand.equals("run") ? words.subList(1, words.size()) : words, init);
             Path file = Main.path(Objects.requireNonNullElse(options.remove(CONFIG), "/etc/trestle/edge.conf"));
             if (init) {
                 boolean reset = options.remove(RESET) != null;

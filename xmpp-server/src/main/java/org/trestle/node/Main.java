@@ -86,7 +86,7 @@ public final class Main {
     static List<String> decodeArguments(String[] words) {
         try {
             return Utf8Input.words(words);
-        } catch (IOException hidden) {
+        } catch (IOException exception) {
             return List.of(words);
         }
     }
@@ -116,8 +116,8 @@ public final class Main {
         try {
             arguments = Arguments.of(words, USAGE);
             config = NodeOptions.load(arguments.config(), arguments.data());
-        } catch (ConfigurationException wrong) {
-            err.println("trestle: " + wrong.getMessage());
+        } catch (ConfigurationException failure) {
+            err.println("trestle: " + failure.getMessage());
             return SystemdNotifier.configurationExitCode();
         }
         try {

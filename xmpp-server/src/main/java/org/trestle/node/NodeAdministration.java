@@ -39,7 +39,7 @@ import org.trestle.node.ssh.SshCommands;
 import org.trestle.node.ssh.SshPortState;
 import org.trestle.node.ssh.SshService;
 import org.trestle.node.syslog.SyslogCommands;
-import org.trestle.node.turn.ClusterRefusalQuery;
+import org.trestle.node.turn.RelayRefusalCollector;
 import org.trestle.node.web.WebCapability;
 import org.trestle.node.web.WebService;
 import org.trestle.node.web.join.CallLocator;
@@ -95,12 +95,12 @@ final class NodeAdministration {
         capabilities = new ArrayList<>(withCommands(sshAccess, sshEndpoint));
         commands = Capabilities.commands(capabilities);
         new PublicNames(cluster).publish(config.node().publicName(), timers);
-        WebService.Parts webParts = webParts();
-        WebService web = new WebService(webParts);
+        WebService.Dependencies webDependencies = webDependencies();
+        WebService web = new WebService(webDependencies);
         monitoring.reachability.observe(web.server());
         // The following capabilities give remote access to the commands of those above, so they start last.
         capabilities.add(new WebCapability(web));
-        capabilities.add(services.edges.tunnels(options, services, webParts));
+        capabilities.add(services.edges.tunnels(options, services, webDependencies));
         capabilities.add(new SharedPortService(new SharedPortService.Dependencies(
                 options,
                 runtime.loops,
@@ -113,7 +113,7 @@ final class NodeAdministration {
                 services.gate,
                 runtime.metrics)));
         capabilities.add(new SshService(
-                new SshService.Parts(
+                new SshService.Dependencies(
                         config,
                         cluster,
                         sshEndpoint,
@@ -143,7 +143,7 @@ final class NodeAdministration {
                 monitoring.watch,
                 monitoring.timeline,
                 services.turn,
-                new ClusterRefusalQuery(services.turn.journal(), cluster),
+                new RelayRefusalCollector(services.turn.journal(), cluster),
                 monitoring.allAlarms,
                 new AlarmNotifier(
                         options.alarms(), config.node().name(), cluster, monitoring.alarms, timers, runtime.metrics),
@@ -151,7 +151,7 @@ final class NodeAdministration {
                 monitoring.diagnosis.probe(),
                 monitoring.diagnosis.portProbe(),
                 new BridgeSetupCommands.Parts(spaces, access.callBridges, config.data(), bridgeConfigWriter()),
-                new SshCommands.Parts(cluster, access.operators, sshAccess, sshEndpoint),
+                new SshCommands.Dependencies(cluster, access.operators, sshAccess, sshEndpoint),
                 backup(),
                 new NodeDrain(new NodeDrain.Dependencies(
                         cluster,
@@ -183,7 +183,7 @@ final class NodeAdministration {
                 () -> CertificateFingerprint.of(services.keys.own().certificate()));
     }
 
-    private BackupCommands.Parts backup() {
+    private BackupCommands.Dependencies backup() {
         NodeFiles ownFiles = new NodeFiles(config, options.turn().tls(), runtime.files);
         BackupCreator snapshots = new BackupCreator(
                 cluster,
@@ -192,7 +192,7 @@ final class NodeAdministration {
                 services.changes::current,
                 services.queryExecutor,
                 timers::now);
-        return new BackupCommands.Parts(
+        return new BackupCommands.Dependencies(
                 cluster,
                 cluster,
                 snapshots,
@@ -203,11 +203,11 @@ final class NodeAdministration {
                 account -> access.accounts.status(account).expiry() != null);
     }
 
-    private SupportCommands.Parts support() {
-        return new SupportCommands.Parts(
+    private SupportCommands.Dependencies support() {
+        return new SupportCommands.Dependencies(
                 new ClusterQuery(cluster),
                 monitoring.watch,
-                new NodeInfoCollector(new NodeInfoCollector.Parts(
+                new NodeInfoCollector(new NodeInfoCollector.Dependencies(
                         options.given(),
                         services.changes::current,
                         () -> Map.of(
@@ -228,8 +228,8 @@ final class NodeAdministration {
                 timers::now);
     }
 
-    private WebService.Parts webParts() {
-        AdminAuthenticator administrators = new AdminAuthenticator(new AdminAuthenticator.Parts(
+    private WebService.Dependencies webDependencies() {
+        AdminAuthenticator administrators = new AdminAuthenticator(new AdminAuthenticator.Dependencies(
                 cluster.tables(),
                 cluster::serving,
                 access.mechanisms,
@@ -239,7 +239,7 @@ final class NodeAdministration {
                 timers::now));
         FailoverHosts otherNodes = new FailoverHosts(services.relays::otherNodes, services.edges.store::names);
         DrainingNodes draining = new DrainingNodes(cluster.tables());
-        return new WebService.Parts(
+        return new WebService.Dependencies(
                 config,
                 options.web(),
                 runtime.loops,

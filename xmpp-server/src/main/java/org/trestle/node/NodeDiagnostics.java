@@ -59,9 +59,10 @@ final class NodeDiagnostics implements AutoCloseable {
             ClockCheck clocks) {
         threads.allowCoreThreadTimeOut(true);
         ClusterQuery clusterQuery = new ClusterQuery(cluster);
-        ClusterTopologySource sites = new ClusterTopologySource(cluster, settings, config.listen(), relays::all);
-        DnsCheck check = new DnsCheck(sites, resolver, clusterQuery, threads);
-        this.dns = new DnsCommands.Dependencies(changes, resolver, sites, check, watch::bridgesConnected);
+        ClusterTopologySource topologySource =
+                new ClusterTopologySource(cluster, settings, config.listen(), relays::all);
+        DnsCheck check = new DnsCheck(topologySource, resolver, clusterQuery, threads);
+        this.dns = new DnsCommands.Dependencies(changes, resolver, topologySource, check, watch::bridgesConnected);
         this.probe = new BridgeProbe(new BridgeProbe.Parts(
                 cluster, settings, callBridges, journal, resolvedRefusals, resolver, clusterQuery, threads));
         this.portProbe = new PortProbe(new PortProbe.Parts(

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.edge.protocol.EdgePolicy;
 import org.trestle.edge.protocol.EdgeProfile;
+import org.trestle.net.port.DetectionLimits;
 import org.trestle.net.port.PortService;
-import org.trestle.net.port.SharedLimits;
 import org.trestle.node.acme.TlsAlpnChallengeService;
 import org.trestle.node.config.HostName;
 import org.trestle.node.config.NodeConfig;
@@ -192,9 +192,10 @@ final class NodeEdges {
     }
 
     /** Returns the capability that dials the edges and serves their clients. */
-    Capability tunnels(NodeOptions options, NodeServices services, WebService.Parts web) throws ConsoleException {
+    Capability tunnels(NodeOptions options, NodeServices services, WebService.Dependencies web)
+            throws ConsoleException {
         PublicHttpServers http = new PublicHttpServers(web, certificates.keys(), this::httpsPort);
-        SharedLimits defaults = SharedLimits.DEFAULT;
+        DetectionLimits defaults = DetectionLimits.DEFAULT;
         EdgePorts ports = new EdgePorts(
                 new EdgePorts.Services(
                         new XmppPortService(services.xmppSettings::clientTls, services.service::adopt),
@@ -204,7 +205,7 @@ final class NodeEdges {
                 () -> services.service.web() != null
                         && web.serving().getAsBoolean()
                         && web.accepting().getAsBoolean(),
-                new SharedLimits(
+                new DetectionLimits(
                         defaults.undecided(),
                         options.xmpp().limits().unauthenticatedPerAddress(),
                         defaults.decision(),

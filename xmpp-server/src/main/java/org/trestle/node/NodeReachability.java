@@ -47,7 +47,7 @@ final class NodeReachability {
                         .relays(ExternalServices.NONE, services.externalRelays)
                         .outside());
         GuestPolicyStore guests = new GuestPolicyStore(runtime.cluster.tables());
-        EvidenceStore.Parts parts = new EvidenceStore.Parts(
+        EvidenceStore.Dependencies parts = new EvidenceStore.Dependencies(
                 runtime.cluster,
                 options.node(),
                 options.node().node().publicName(),

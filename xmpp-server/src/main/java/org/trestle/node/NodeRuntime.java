@@ -102,9 +102,9 @@ final class NodeRuntime {
         } catch (ExecutionException failed) {
             Throwable cause = failed.getCause() == null ? failed : failed.getCause();
             throw new StartException(cause.getMessage() == null ? cause.toString() : cause.getMessage(), cause);
-        } catch (TimeoutException late) {
+        } catch (TimeoutException failure) {
             throw new StartException(
-                    "the cluster module did not start or stop within " + CLUSTER_TIMEOUT.toSeconds() + " s", late);
+                    "the cluster module did not start or stop within " + CLUSTER_TIMEOUT.toSeconds() + " s", failure);
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
             throw new StartException("interrupted during startup", stopping);

@@ -143,7 +143,7 @@ final class NodeServices {
         domainFiles =
                 new DomainCertificateRenewer(settings, CertificateValidator.of(config), timers::now, runtime.metrics);
         acme = new AcmeRenewer(
-                new AcmeRenewer.Parts(
+                new AcmeRenewer.Dependencies(
                         options.acme(),
                         cluster,
                         acmeNames,

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.net.Admission;
 import org.trestle.net.admission.HandshakeGate;
 import org.trestle.net.http.HttpServer;
-import org.trestle.net.port.SharedLimits;
+import org.trestle.net.port.DetectionLimits;
 import org.trestle.net.port.SharedPort;
 import org.trestle.node.acme.AcmeChallengeStore;
 import org.trestle.node.acme.TlsAlpnChallengeService;
@@ -29,7 +29,7 @@ import org.trestle.node.pki.NodeCertificates;
 import org.trestle.node.ports.ListenAddresses;
 import org.trestle.node.ports.PortCheck;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.turn.TurnOnPort;
+import org.trestle.node.turn.TurnPortService;
 import org.trestle.node.turn.TurnService;
 import org.trestle.node.xmpp.XmppPortService;
 import org.trestle.node.xmpp.XmppService;
@@ -97,7 +97,7 @@ final class SharedPortService implements Capability {
 
     private SharedPort.Settings settings() throws ConsoleException {
         NodeOptions config = dependencies.config();
-        SharedLimits defaults = SharedLimits.DEFAULT;
+        DetectionLimits defaults = DetectionLimits.DEFAULT;
         try {
             SslContext turn = TurnTls.streams(dependencies.turn().identity().keys());
             CertificateNames names = new CertificateNames(
@@ -107,14 +107,14 @@ final class SharedPortService implements Capability {
             return new SharedPort.Settings(
                     List.of(
                             new XmppPortService(dependencies.options()::clientTls, dependencies.xmpp()::adopt),
-                            new TurnOnPort(turn, names::matchesOnlyRelay, dependencies.turn()::adopt),
+                            new TurnPortService(turn, names::matchesOnlyRelay, dependencies.turn()::adopt),
                             dependencies.web(),
                             new TlsAlpnChallengeService(dependencies.challenges())),
                     "trestle.listen.shared",
                     config.web()
                             .balancers()
                             .rules(config.turn().proxies(), config.web().proxies()),
-                    new SharedLimits(
+                    new DetectionLimits(
                             defaults.undecided(),
                             config.xmpp().limits().unauthenticatedPerAddress(),
                             defaults.decision(),

@@ -103,8 +103,8 @@ final class StartupDiagnosis {
     private void checkPorts() {
         try {
             PortCheck.check(Capabilities.ports(config, NodeState.read(config.data())));
-        } catch (ConsoleException taken) {
-            String[] parts = String.valueOf(taken.getMessage()).split(": ", 2);
+        } catch (ConsoleException failure) {
+            String[] parts = String.valueOf(failure.getMessage()).split(": ", 2);
             found.add(finding(parts[0], parts.length == 1 ? "choose another port" : parts[1]));
         } catch (IOException damaged) {
             found.add(finding(

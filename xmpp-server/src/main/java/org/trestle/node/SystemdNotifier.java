@@ -44,10 +44,10 @@ final class SystemdNotifier {
         }
     }
 
-    private static void warn(String why) {
+    private static void warn(String reason) {
         log.warn(
                 "cannot notify systemd that startup is complete, so it will stop this program: {}; "
                         + "set Type=exec in the unit",
-                why);
+                reason);
     }
 }

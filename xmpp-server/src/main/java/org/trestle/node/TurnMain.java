@@ -62,18 +62,18 @@ public final class TurnMain {
 
     private TurnMain() {}
 
-    public static void main(String[] words) {
-        System.exit(Main.runOrFail(
-                () -> run(Main.decodeArguments(words), Main.utf8(FileDescriptor.out), Main.utf8(FileDescriptor.err))));
+    public static void main(String[] arguments) {
+        System.exit(Main.runOrFail(() ->
+                run(Main.decodeArguments(arguments), Main.utf8(FileDescriptor.out), Main.utf8(FileDescriptor.err))));
     }
 
-    static int run(List<String> words, PrintStream out, PrintStream err) {
-        if (words.contains("--help") || words.contains("-h")) {
+    static int run(List<String> arguments, PrintStream out, PrintStream err) {
+        if (arguments.contains("--help") || arguments.contains("-h")) {
             out.print(USAGE);
             return 0;
         }
         try {
-            Path file = file(words);
+            Path file = file(arguments);
             if (file == null) {
                 err.print(USAGE);
                 return 1;
@@ -85,20 +85,20 @@ public final class TurnMain {
             NativeLibraryDirectory.choose(config.node().data());
             serve(config);
             return 0;
-        } catch (ConfigurationException | ConsoleException | PkiException wrong) {
-            err.println("trestle: cannot start the relay: " + wrong.getMessage());
-            return wrong instanceof ConfigurationException ? SystemdNotifier.configurationExitCode() : 1;
+        } catch (ConfigurationException | ConsoleException | PkiException failure) {
+            err.println("trestle: cannot start the relay: " + failure.getMessage());
+            return failure instanceof ConfigurationException ? SystemdNotifier.configurationExitCode() : 1;
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
             return 1;
         }
     }
 
-    private static @Nullable Path file(List<String> words) throws ConfigurationException {
-        if (words.size() == 1 && words.get(0).startsWith("--config=")) {
-            return Main.path(words.get(0).substring("--config=".length()));
+    private static @Nullable Path file(List<String> arguments) throws ConfigurationException {
+        if (arguments.size() == 1 && arguments.get(0).startsWith("--config=")) {
+            return Main.path(arguments.get(0).substring("--config=".length()));
         }
-        return words.size() == 2 && words.get(0).equals("--config") ? Main.path(words.get(1)) : null;
+        return arguments.size() == 2 && arguments.get(0).equals("--config") ? Main.path(arguments.get(1)) : null;
     }
 
     private static void warnIfWorldReadable(Path file, TurnConfig turn) {
@@ -177,14 +177,14 @@ public final class TurnMain {
                 TurnState.AS_CONFIGURED,
                 config.node().listen().address(),
                 config.node().node().client().host(),
-                words -> ListenAddresses.of(words).addresses());
+                arguments -> ListenAddresses.of(arguments).addresses());
     }
 
     private static NodeRelay start(NodeOptions config, RelayPlan plan, ServerKeys keys) throws ConsoleException {
         TurnConfig turn = config.turn();
         RelayLauncher.check(plan, null);
         CredentialSnapshot users = CredentialSnapshot.of(turn.users());
-        CredentialSnapshot book = new CredentialSnapshot(users.users(), turn.keys(), Map.of());
+        CredentialSnapshot credentials = new CredentialSnapshot(users.users(), turn.keys(), Map.of());
         if (turn.users().isEmpty() && turn.keys().isEmpty()) {
             log.warn("no client can use this relay: trestle.turn.users and trestle.turn.keys are empty");
         }
@@ -193,7 +193,7 @@ public final class TurnMain {
                         plan,
                         new NodeRelay.Dependencies(
                                 turn.realm() == null ? TurnService.REALM : turn.realm(),
-                                () -> book,
+                                () -> credentials,
                                 AlternateServers.NONE,
                                 new RelayEventLogger(System::currentTimeMillis),
                                 keys,
@@ -209,13 +209,13 @@ public final class TurnMain {
      */
     private static IdentitySource source(NodeOptions config, RelayPlan plan) throws PkiException {
         NodeConfig.Tls tls = config.turn().tls();
-        ServerIdentity made = tls.key() == null ? selfSigned(plan) : null;
+        ServerIdentity created = tls.key() == null ? selfSigned(plan) : null;
         return new IdentitySource(new IdentitySource.Dependencies(
                 "the relay's",
                 "turn",
                 null,
                 tls,
-                () -> Objects.requireNonNull(made),
+                () -> Objects.requireNonNull(created),
                 CertificateValidator.of(config.node()),
                 Instant::now));
     }
@@ -225,8 +225,8 @@ public final class TurnMain {
         for (InetAddress address : plan.listen()) {
             names.add(address.getHostAddress());
         }
-        Certificates.KeyAndCertificate made =
+        Certificates.KeyAndCertificate created =
                 Certificates.selfSigned(CertificateSubject.of(List.copyOf(names)), Instant.now(), new SecureRandom());
-        return new ServerIdentity(made.key(), List.of(made.certificate()), "self.key", "self.crt", null);
+        return new ServerIdentity(created.key(), List.of(created.certificate()), "self.key", "self.crt", null);
     }
 }

@@ -42,7 +42,7 @@ import org.trestle.net.Transports;
 import org.trestle.net.http.HttpLimits;
 import org.trestle.net.http.HttpServer;
 import org.trestle.net.peer.ProxyProtocol;
-import org.trestle.net.port.SharedLimits;
+import org.trestle.net.port.DetectionLimits;
 import org.trestle.net.port.SharedPort;
 import org.trestle.node.acme.AcmeChallengeStore;
 import org.trestle.node.acme.AcmeConfig;
@@ -118,7 +118,7 @@ final class AcmeTest {
                                 List.of(web, new TlsAlpnChallengeService(challenges)),
                                 "test",
                                 ProxyProtocol.none(),
-                                SharedLimits.DEFAULT))
+                                DetectionLimits.DEFAULT))
                 .toCompletableFuture()
                 .get(10, TimeUnit.SECONDS);
         open.add(port::close);
@@ -144,7 +144,7 @@ final class AcmeTest {
         AcmeConfig config =
                 new AcmeConfig(true, URI.create(ca.directory()), List.of("mailto:a@example.com"), List.of(names), way);
         AcmeRenewer acme = new AcmeRenewer(
-                new AcmeRenewer.Parts(
+                new AcmeRenewer.Dependencies(
                         config,
                         cluster,
                         new AcmeNames(config, cluster, node.settings()),

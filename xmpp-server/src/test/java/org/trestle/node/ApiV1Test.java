@@ -49,14 +49,14 @@ final class ApiV1Test {
     private final WebCommandExecutor executor = new WebCommandExecutor(2);
     private FakeNode node;
     private ExternalTurnServerStore relays;
-    private TestAdminAccounts people;
+    private TestAdminAccounts adminAccounts;
     private TestHttpServer httpServer;
 
     @BeforeEach
     void open() throws Exception {
         node = new FakeNode(data);
         relays = new ExternalTurnServerStore(node.cluster().tables());
-        people = new TestAdminAccounts();
+        adminAccounts = new TestAdminAccounts();
         ApiV1Route.Parts parts = new ApiV1Route.Parts(
                 node.cluster(),
                 node.settings(),
@@ -65,14 +65,14 @@ final class ApiV1Test {
                 new AlarmCollector(node.alarms, node.cluster()),
                 node.spaces(),
                 () -> NOW);
-        httpServer = new TestHttpServer(new ApiV1Route(parts, people.administrators, executor));
+        httpServer = new TestHttpServer(new ApiV1Route(parts, adminAccounts.administrators, executor));
     }
 
     @AfterEach
     void close() {
         httpServer.close();
         executor.close();
-        people.close();
+        adminAccounts.close();
     }
 
     private HttpResponse<String> ask(String method, String target, String form) throws Exception {

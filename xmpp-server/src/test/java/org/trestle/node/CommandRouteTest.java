@@ -40,13 +40,13 @@ final class CommandRouteTest {
     private final CountDownLatch slow = new CountDownLatch(1);
     private final CountDownLatch begun = new CountDownLatch(1);
     private FakeNode node;
-    private TestAdminAccounts people;
+    private TestAdminAccounts adminAccounts;
     private TestHttpServer server;
 
     @BeforeEach
     void open(@TempDir Path data) throws Exception {
         node = new FakeNode(data);
-        people = new TestAdminAccounts();
+        adminAccounts = new TestAdminAccounts();
         List<ConsoleCommand<?>> verbs = new ArrayList<>(node.commands().commands());
         verbs.add(ConsoleCommand.change("slow", "", "waits for the test", request -> {
             begun.countDown();
@@ -57,7 +57,7 @@ final class CommandRouteTest {
             }
             return Confirmation.of("at last");
         }));
-        server = new TestHttpServer(new CommandRoute(verbs, people.administrators, executor));
+        server = new TestHttpServer(new CommandRoute(verbs, adminAccounts.administrators, executor));
         post("xmpp/domain", "{\"domain-name\":\"example.com\"}");
     }
 
@@ -66,7 +66,7 @@ final class CommandRouteTest {
         slow.countDown();
         server.close();
         executor.close();
-        people.close();
+        adminAccounts.close();
     }
 
     private HttpResponse<String> get(String command) throws Exception {
@@ -128,7 +128,7 @@ final class CommandRouteTest {
 
     @Test
     void anAuditorSeesNoSecretsAndChangesNothing() throws Exception {
-        people.operator("eyes", Operator.Role.AUDIT);
+        adminAccounts.operator("eyes", Operator.Role.AUDIT);
         String[] eyes = {"Authorization", TestAdminAccounts.basic("eyes:secret")};
         assertEquals(200, server.get("/api/v2/xmpp/callbridge/list", eyes).statusCode());
         assertRefused(403, "secrets", server.get("/api/v2/xmpp/callbridge/list?show-secrets", eyes));
@@ -221,8 +221,9 @@ final class CommandRouteTest {
     /** Errors have the same format regardless of which layer detects them. */
     @Test
     void httpLayerErrorsHaveTheSameFormat() throws Exception {
-        String much = "POST /api/v2/xmpp/user/import HTTP/1.1\r\nHost: localhost\r\nContent-Length: 99999999\r\n\r\n";
-        assertEquals("413 the request body exceeds the limit of 4194304 bytes", refusal(much));
+        String largeValue =
+                "POST /api/v2/xmpp/user/import HTTP/1.1\r\nHost: localhost\r\nContent-Length: 99999999\r\n\r\n";
+        assertEquals("413 the request body exceeds the limit of 4194304 bytes", refusal(largeValue));
         assertEquals(
                 "400 the URL does not have a normalized absolute path",
                 refusal("GET /api/v2/../x HTTP/1.1\r\nHost: a\r\n\r\n"));

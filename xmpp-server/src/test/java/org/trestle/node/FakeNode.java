@@ -51,7 +51,7 @@ import org.trestle.node.diagnostics.doctor.HostResources;
 import org.trestle.node.diagnostics.journal.FakeJournal;
 import org.trestle.node.diagnostics.monitoring.ActivityMonitor;
 import org.trestle.node.diagnostics.monitoring.BridgeLocations;
-import org.trestle.node.diagnostics.monitoring.FakeWatch;
+import org.trestle.node.diagnostics.monitoring.FakeActivityMonitor;
 import org.trestle.node.diagnostics.probe.BridgeProbe;
 import org.trestle.node.diagnostics.probe.FakeProbe;
 import org.trestle.node.diagnostics.probe.PortProbe;
@@ -84,7 +84,7 @@ import org.trestle.node.ssh.SshConfig;
 import org.trestle.node.ssh.SshPortState;
 import org.trestle.node.syslog.FakeLog;
 import org.trestle.node.syslog.SyslogCommands;
-import org.trestle.node.turn.ClusterRefusalQuery;
+import org.trestle.node.turn.RelayRefusalCollector;
 import org.trestle.node.turn.TurnConfig;
 import org.trestle.node.turn.TurnControl;
 import org.trestle.node.turn.TurnTables;
@@ -120,7 +120,7 @@ final class FakeNode extends FakeMembership implements XmppControl {
     private final FakeNodeRpc second = new FakeNodeRpc(Map.of());
     private final Map<NodeId, FakeNodeRpc> others = new HashMap<>(Map.of(SECOND, second));
     private final FakeNodeRpc questions = new FakeNodeRpc(others);
-    private final SessionQuery people;
+    private final SessionQuery sessionQuery;
     List<String> objections = List.of();
 
     /** Selects the hosts whose certificate covers their name. */
@@ -154,7 +154,7 @@ final class FakeNode extends FakeMembership implements XmppControl {
 
     private final NodeFiles nodeFiles;
     private final BackupCreator snapshots;
-    private final SupportCommands.Parts support;
+    private final SupportCommands.Dependencies support;
     private final SyslogCommands syslog;
     private final NodeStateManager changes;
     private NodeState state = NodeState.NEW;
@@ -169,8 +169,8 @@ final class FakeNode extends FakeMembership implements XmppControl {
         }
         files = PkiDirectory.in(data);
         changes = new NodeStateManager(data, NodeState.NEW, unused -> {}, new SimpleMeterRegistry());
-        people(second, Stream.of(online("bob@example.com/desk", OnlineEndpoint.Role.AWAY, "10.61.7.9")));
-        people = people(
+        sessionQuery(second, Stream.of(online("bob@example.com/desk", OnlineEndpoint.Role.AWAY, "10.61.7.9")));
+        sessionQuery = sessionQuery(
                 questions,
                 Stream.of(
                         online("cb1.example.com", OnlineEndpoint.Role.ACTIVE, "10.61.7.20"),
@@ -189,7 +189,7 @@ final class FakeNode extends FakeMembership implements XmppControl {
         snapshots(second);
         snapshots = snapshots(questions);
         new AlarmCollector(new AlarmTracker(List.of(() -> remoteAlarms), new FrozenTimers()), clusterOf(second));
-        new ClusterRefusalQuery(new RelayEventLogger(System::currentTimeMillis), clusterOf(second));
+        new RelayRefusalCollector(new RelayEventLogger(System::currentTimeMillis), clusterOf(second));
         support = support(data);
         syslog = FakeLog.of(changes);
     }
@@ -222,7 +222,7 @@ final class FakeNode extends FakeMembership implements XmppControl {
 
     private ActivityMonitor watch(NodeRpc node) {
         Cluster cluster = clusterOf(node);
-        return FakeWatch.of(cluster, new BridgeLocations(cluster, callBridges, settings()));
+        return FakeActivityMonitor.of(cluster, new BridgeLocations(cluster, callBridges, settings()));
     }
 
     private DnsCommands.Dependencies dns(NodeRpc node) {
@@ -246,7 +246,7 @@ final class FakeNode extends FakeMembership implements XmppControl {
 
     private PortProbe ports(NodeRpc node) {
         Cluster cluster = clusterOf(node);
-        return FakeProbe.doors(
+        return FakeProbe.portProbe(
                 new PortProbe.Parts(
                         cluster,
                         new ClusterQuery(cluster),
@@ -301,7 +301,7 @@ final class FakeNode extends FakeMembership implements XmppControl {
     }
 
     /** Creates the session query of one node, with some refused logins on the second node. */
-    private SessionQuery people(NodeRpc node, Stream<OnlineEndpoint> online) {
+    private SessionQuery sessionQuery(NodeRpc node, Stream<OnlineEndpoint> online) {
         LoginJournal journal = new LoginJournal(
                 Runnable::run, () -> Instant.parse("2026-11-21T15:30:00Z").toEpochMilli());
         if (node.equals(second)) {
@@ -339,11 +339,11 @@ final class FakeNode extends FakeMembership implements XmppControl {
                 new PkiFileResolver(files, this::state),
                 new CertificateValidator(ServerTls.Provider.AUTO, host),
                 this,
-                people,
+                sessionQuery,
                 watch,
                 FakeJournal.of(data, cluster(), new FrozenTimers()),
                 turn,
-                new ClusterRefusalQuery(turn.journal(), cluster()),
+                new RelayRefusalCollector(turn.journal(), cluster()),
                 new AlarmCollector(alarms, cluster()),
                 FakeAlarmNotifier.of(cluster(), alarms, new FrozenTimers()),
                 dns,
@@ -354,9 +354,9 @@ final class FakeNode extends FakeMembership implements XmppControl {
                         callBridges,
                         data,
                         new BridgeConfigWriter(cluster(), new NodeAddress("0.0.0.0", 5223), () -> "3b".repeat(32))),
-                new SshCommands.Parts(
+                new SshCommands.Dependencies(
                         cluster(), operators, new SshAccess(tables), new SshPortState(new SshConfig(2222), data)),
-                new BackupCommands.Parts(
+                new BackupCommands.Dependencies(
                         cluster(),
                         this,
                         snapshots,
@@ -385,11 +385,11 @@ final class FakeNode extends FakeMembership implements XmppControl {
         return all;
     }
 
-    private SupportCommands.Parts support(Path data) {
-        return new SupportCommands.Parts(
+    private SupportCommands.Dependencies support(Path data) {
+        return new SupportCommands.Dependencies(
                 new ClusterQuery(cluster()),
                 watch,
-                new NodeInfoCollector(new NodeInfoCollector.Parts(
+                new NodeInfoCollector(new NodeInfoCollector.Dependencies(
                         Map.of("trestle.turn.users", "(not shown)"),
                         this::state,
                         Map::of,
@@ -404,7 +404,7 @@ final class FakeNode extends FakeMembership implements XmppControl {
 
     /** Adds a line to this node's log. */
     void log(String message) {
-        FakeWatch.log(watch, message);
+        FakeActivityMonitor.log(watch, message);
     }
 
     @Override

@@ -40,13 +40,13 @@ final class HostileWebClientsTest {
 
     private final WebCommandExecutor executor = new WebCommandExecutor(2);
     private FakeNode node;
-    private TestAdminAccounts people;
+    private TestAdminAccounts adminAccounts;
     private TestHttpServer server;
 
     @BeforeEach
     void open(@TempDir Path data) throws Exception {
         node = new FakeNode(data);
-        people = new TestAdminAccounts();
+        adminAccounts = new TestAdminAccounts();
         ApiV1Route.Parts parts = new ApiV1Route.Parts(
                 node.cluster(),
                 node.settings(),
@@ -57,16 +57,16 @@ final class HostileWebClientsTest {
                 () -> Instant.EPOCH);
         server = new TestHttpServer(
                 new HttpLimits(100, 100, 8192, 8192, 1 << 20, Duration.ofMinutes(5), Duration.ofMinutes(5)),
-                new LoginRoute(people.administrators),
-                new CommandRoute(node.commands().commands(), people.administrators, executor),
-                new ApiV1Route(parts, people.administrators, executor));
+                new LoginRoute(adminAccounts.administrators),
+                new CommandRoute(node.commands().commands(), adminAccounts.administrators, executor),
+                new ApiV1Route(parts, adminAccounts.administrators, executor));
     }
 
     @AfterEach
     void close() {
         server.close();
         executor.close();
-        people.close();
+        adminAccounts.close();
     }
 
     private static String head(String path, String... lines) {

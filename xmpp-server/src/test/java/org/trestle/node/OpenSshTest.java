@@ -44,8 +44,8 @@ final class OpenSshTest {
     void open() throws Exception {
         assumeTrue(Files.isExecutable(Path.of("/usr/bin/scp")), "OpenSSH is not on this machine (.ci/run installs it)");
         console = new SshConsoleFixture(data);
-        console.people.operator("ops", Role.ADMIN);
-        console.people.operator("eyes", Role.AUDIT);
+        console.adminAccounts.operator("ops", Role.ADMIN);
+        console.adminAccounts.operator("eyes", Role.AUDIT);
         succeeds(run("", List.of("ssh-keygen", "-q", "-N", "", "-t", "ed25519", "-f", "key")));
         for (String name : List.of("ops", "eyes")) {
             console.access

@@ -57,7 +57,7 @@ final class RecordedSetupTest {
     private static final Pattern SECRET = Pattern.compile("Secret +: (\\S+)");
     private static final Pattern PEER = Pattern.compile("(?m)^127\\.0\\.0\\.\\d:\\d+( \\(Leader\\))?$");
 
-    private static final X500Name AUTHORITY = new X500Name("CN=Authority");
+    private static final X500Name CA_NAME = new X500Name("CN=Authority");
 
     @TempDir
     Path place;
@@ -65,14 +65,14 @@ final class RecordedSetupTest {
     private final Deque<AutoCloseable> closing = new ArrayDeque<>();
     private final List<SshPromptClient> nodes = new ArrayList<>();
     private final List<SftpClient> files = new ArrayList<>();
-    private KeyPair authority;
+    private KeyPair caKeys;
     private int base;
 
     @BeforeEach
     void start() throws Exception {
         KeyPairGenerator keys = KeyPairGenerator.getInstance("EC");
         keys.initialize(new ECGenParameterSpec("secp256r1"));
-        authority = keys.generateKeyPair();
+        caKeys = keys.generateKeyPair();
         base = SshConsoleFixture.freePort();
         List<CompletableFuture<Node>> starting = new ArrayList<>();
         for (int i = 1; i <= 3; i++) {
@@ -145,7 +145,7 @@ final class RecordedSetupTest {
     private static X509v3CertificateBuilder certificate(X500Name subject, SubjectPublicKeyInfo key) {
         Instant now = Instant.now();
         return new X509v3CertificateBuilder(
-                AUTHORITY,
+                CA_NAME,
                 BigInteger.valueOf(System.nanoTime()),
                 Date.from(now.minus(Duration.ofDays(1))),
                 Date.from(now.plus(Duration.ofDays(90))),
@@ -157,7 +157,7 @@ final class RecordedSetupTest {
         StringWriter pem = new StringWriter();
         try (JcaPEMWriter writer = new JcaPEMWriter(pem)) {
             writer.writeObject(
-                    certificate.build(new JcaContentSignerBuilder("SHA256withECDSA").build(authority.getPrivate())));
+                    certificate.build(new JcaContentSignerBuilder("SHA256withECDSA").build(caKeys.getPrivate())));
         }
         return pem.toString().getBytes(StandardCharsets.US_ASCII);
     }
@@ -186,9 +186,9 @@ final class RecordedSetupTest {
         put(
                 "ca.crt",
                 pem(certificate(
-                                AUTHORITY,
+                                CA_NAME,
                                 SubjectPublicKeyInfo.getInstance(
-                                        authority.getPublic().getEncoded()))
+                                        caKeys.getPublic().getEncoded()))
                         .addExtension(Extension.basicConstraints, true, new BasicConstraints(true))));
         for (int i = 1; i <= 3; i++) {
             SshPromptClient node = nodes.get(i - 1);

@@ -39,7 +39,7 @@ final class SftpAreaTest {
     @BeforeEach
     void open() throws Exception {
         console = new SshConsoleFixture(data);
-        console.people.operator("ops", Role.ADMIN);
+        console.adminAccounts.operator("ops", Role.ADMIN);
         ops = sftp("ops");
     }
 
@@ -138,7 +138,7 @@ final class SftpAreaTest {
         ops.rename("a.crt.filepart", "a.crt");
         ops.setStat("a.crt", new SftpClient.Attributes().perms(0644));
         assertEquals(Set.of("a.crt"), names(ops));
-        console.people.operator("eyes", Role.AUDIT);
+        console.adminAccounts.operator("eyes", Role.AUDIT);
         SftpClient eyes = sftp("eyes");
         assertEquals(Set.of("a.crt"), names(eyes));
         assertRefused(SftpConstants.SSH_FX_PERMISSION_DENIED, () -> put(eyes, "b.crt", new byte[1]));

@@ -37,16 +37,16 @@ import org.trestle.net.Transports;
 import org.trestle.net.http.HttpLimits;
 import org.trestle.net.http.HttpServer;
 import org.trestle.net.peer.ProxyProtocol;
+import org.trestle.net.port.DetectionLimits;
 import org.trestle.net.port.PortService;
-import org.trestle.net.port.SharedLimits;
 import org.trestle.net.port.SharedPort;
 import org.trestle.node.config.ConfigFile;
 import org.trestle.node.pki.SelfSignedIdentityStore;
 import org.trestle.node.turn.NodeRelay;
 import org.trestle.node.turn.RelayPlan;
 import org.trestle.node.turn.TurnConfig;
-import org.trestle.node.turn.TurnOnPort;
 import org.trestle.node.turn.TurnOptions;
+import org.trestle.node.turn.TurnPortService;
 import org.trestle.node.xmpp.XmppPortService;
 import org.trestle.turn.credentials.CredentialSnapshot;
 import org.trestle.turn.journal.RelayEventLogger;
@@ -119,14 +119,14 @@ abstract class SharedPortHarness {
                 directory.resolve("turn.conf"),
                 "trestle.turn { users = [\"bench:secret\"], relay-ports = \"29000-29999\" }")));
         InetAddress loopback = InetAddress.getByName("127.0.0.1");
-        CredentialSnapshot book = CredentialSnapshot.of(config.users());
+        CredentialSnapshot snapshot = CredentialSnapshot.of(config.users());
         // The relay has no ports of its own; all its connections come through the shared port.
         RelayPlan plan = new RelayPlan(List.of(), List.of(), 3478, 0, 0, loopback, null, null, config);
         relay = NodeRelay.start(
                         plan,
                         new NodeRelay.Dependencies(
                                 "trestle",
-                                () -> book,
+                                () -> snapshot,
                                 AlternateServers.NONE,
                                 new RelayEventLogger(System::currentTimeMillis),
                                 turnKeys,
@@ -163,7 +163,7 @@ abstract class SharedPortHarness {
         return value;
     }
 
-    void open(Predicate<InetAddress> proxies, SharedLimits limits) throws Exception {
+    void open(Predicate<InetAddress> proxies, DetectionLimits limits) throws Exception {
         CertificateNames names = new CertificateNames(() -> turnIdentity, xmppKeys, () -> null);
         List<PortService> services = List.of(
                 new XmppPortService(() -> xmppTls, (channel, peer) -> {
@@ -172,7 +172,7 @@ abstract class SharedPortHarness {
                     }
                     return xmppRuns;
                 }),
-                new TurnOnPort(
+                new TurnPortService(
                         turnTls,
                         names::matchesOnlyRelay,
                         (channel, whose) -> relayRuns ? relay.adopt(channel, whose) : null),
@@ -191,7 +191,7 @@ abstract class SharedPortHarness {
     }
 
     void open() throws Exception {
-        open(from -> false, new SharedLimits(1_000, 100, LONG));
+        open(from -> false, new DetectionLimits(1_000, 100, LONG));
     }
 
     WireClient client() throws IOException {

@@ -39,8 +39,8 @@ import org.trestle.node.web.login.TestAdminAccounts;
 final class SshConsoleFixture implements AutoCloseable {
     static final Duration TIMEOUT = Duration.ofSeconds(30);
 
-    final TestAdminAccounts people = new TestAdminAccounts();
-    final SshAccess access = new SshAccess(people.tables);
+    final TestAdminAccounts adminAccounts = new TestAdminAccounts();
+    final SshAccess access = new SshAccess(adminAccounts.tables);
     final FakeNode node;
     final int port;
     final String name;
@@ -59,14 +59,14 @@ final class SshConsoleFixture implements AutoCloseable {
         NodeConfig config = NodeOptions.load(null, data).node();
         name = config.node().name();
         service = new SshService(
-                new SshService.Parts(
+                new SshService.Dependencies(
                         config,
                         node.cluster(),
                         new SshPortState(new SshConfig(port), data),
-                        people.mechanisms,
-                        people.operators,
+                        adminAccounts.mechanisms,
+                        adminAccounts.operators,
                         access,
-                        people,
+                        adminAccounts,
                         new CommandDispatcher(verbs),
                         PkiDirectory.in(data),
                         (verb, parameter) -> List.of()),
@@ -181,6 +181,6 @@ final class SshConsoleFixture implements AutoCloseable {
     public void close() {
         client.stop();
         service.close();
-        people.close();
+        adminAccounts.close();
     }
 }

@@ -46,10 +46,10 @@ final class SshConsoleFixtureTest {
     @Test
     void portIsOpenOnlyWhileAnAccountMayLogIn() throws Exception {
         assertFalse(console.isOpen());
-        console.people.operator("ops", Role.ADMIN);
+        console.adminAccounts.operator("ops", Role.ADMIN);
         SshConsoleFixture.until("the port opens for the first account", console::isOpen);
         ClientSession session = console.logIn("ops", "secret");
-        console.people.operators.del("ops").toCompletableFuture().get(20, TimeUnit.SECONDS);
+        console.adminAccounts.operators.del("ops").toCompletableFuture().get(20, TimeUnit.SECONDS);
         SshConsoleFixture.until("the port closes after the last account is deleted", () -> !console.isOpen());
         SshConsoleFixture.until("the session of the deleted account is closed", session::isClosed);
     }
@@ -57,8 +57,8 @@ final class SshConsoleFixtureTest {
     /** An example is an account that a release without SSH created for the web pages. */
     @Test
     void accountWithoutSshAccessIsRefused() throws Exception {
-        console.people.operator("ops", Role.ADMIN);
-        console.people.operator("pages", Role.ADMIN);
+        console.adminAccounts.operator("ops", Role.ADMIN);
+        console.adminAccounts.operator("pages", Role.ADMIN);
         console.access.setGranted("pages", false).toCompletableFuture().get(20, TimeUnit.SECONDS);
         IOException refused = assertThrows(IOException.class, () -> console.logIn("pages", "secret"));
         assertTrue(refused.getMessage().contains("user ssh enable pages"), refused.getMessage());
@@ -68,7 +68,7 @@ final class SshConsoleFixtureTest {
 
     @Test
     void commandsHaveTheirExitCodesAndStreams() throws Exception {
-        console.people.operator("ops", Role.ADMIN);
+        console.adminAccounts.operator("ops", Role.ADMIN);
         SshConsoleFixture.Answer status = console.type("ops", "xmpp status --check");
         assertEquals(2, status.exit());
         assertTrue(status.out().startsWith("STATUS"), status.out());
@@ -89,8 +89,8 @@ final class SshConsoleFixtureTest {
 
     @Test
     void rolesApplyAsOnTheWebPages() throws Exception {
-        console.people.operator("eyes", Role.AUDIT);
-        console.people.operator("script", Role.API);
+        console.adminAccounts.operator("eyes", Role.AUDIT);
+        console.adminAccounts.operator("script", Role.API);
         assertEquals(0, console.type("eyes", "xmpp cluster status").exit());
         SshConsoleFixture.Answer refused = console.type("eyes", "xmpp domain example.com");
         assertEquals(1, refused.exit());
@@ -101,12 +101,12 @@ final class SshConsoleFixtureTest {
 
     @Test
     void wrongPasswordsAreLoggedAndCounted() throws Exception {
-        console.people.operator("ops", Role.ADMIN);
+        console.adminAccounts.operator("ops", Role.ADMIN);
         assertThrows(IOException.class, () -> console.logIn("ops", "wrong"));
         assertThrows(IOException.class, () -> console.logIn("admin@example.com", "secret"));
         assertEquals(
                 List.of("127.0.0.1 ops wrong-password", "127.0.0.1 admin@example.com no-account"),
-                console.people.journal);
+                console.adminAccounts.journal);
         for (int i = 0; i < 10; i++) {
             assertThrows(IOException.class, () -> console.logIn("ops", "wrong"));
         }
@@ -116,7 +116,7 @@ final class SshConsoleFixtureTest {
 
     @Test
     void publicKeyLoginNeedsNoPassword() throws Exception {
-        console.people.operator("ops", Role.ADMIN);
+        console.adminAccounts.operator("ops", Role.ADMIN);
         KeyPair pair = KeyUtils.generateKeyPair("ssh-ed25519", 256);
         try (ClientSession unauthenticated = console.connect("ops")) {
             unauthenticated.addPublicKeyIdentity(pair);
@@ -131,20 +131,20 @@ final class SshConsoleFixtureTest {
             session.auth().verify(SshConsoleFixture.TIMEOUT);
             assertTrue(session.isAuthenticated());
         }
-        assertEquals(List.of("127.0.0.1 ops logged in"), console.people.journal);
+        assertEquals(List.of("127.0.0.1 ops logged in"), console.adminAccounts.journal);
     }
 
     /** TLS cannot find the keys of certificates once Bouncy Castle is registered as a provider. */
     @Test
     void theLibraryDoesNotChangeTheSecurityProviders() throws Exception {
-        console.people.operator("ops", Role.ADMIN);
+        console.adminAccounts.operator("ops", Role.ADMIN);
         assertEquals(0, console.type("ops", "xmpp status").exit());
         assertNull(Security.getProvider("BC"));
     }
 
     @Test
     void nothingIsForwarded() throws Exception {
-        console.people.operator("ops", Role.ADMIN);
+        console.adminAccounts.operator("ops", Role.ADMIN);
         try (ClientSession session = console.logIn("ops", "secret")) {
             SshdSocketAddress here = new SshdSocketAddress("127.0.0.1", console.port);
             ChannelDirectTcpip tunnel = session.createDirectTcpipChannel(null, here);
@@ -165,7 +165,7 @@ final class SshConsoleFixtureTest {
 
     @Test
     void idleConnectionsDoNotLockOutOperator() throws Exception {
-        console.people.operator("ops", Role.ADMIN);
+        console.adminAccounts.operator("ops", Role.ADMIN);
         SshConsoleFixture.until("SSH is open", console::isOpen);
         List<Socket> idle = new ArrayList<>();
         try {
@@ -184,8 +184,8 @@ final class SshConsoleFixtureTest {
 
     @Test
     void idleShellsOfAnotherAccountDoNotLockOutAdministrator() throws Exception {
-        console.people.operator("ops", Role.ADMIN);
-        console.people.operator("eyes", Role.AUDIT);
+        console.adminAccounts.operator("ops", Role.ADMIN);
+        console.adminAccounts.operator("eyes", Role.AUDIT);
         ClientSession earlier = console.logIn("ops", "secret");
         List<ClientSession> idle = new ArrayList<>();
         for (int i = 0; i < 13; i++) {
@@ -201,8 +201,8 @@ final class SshConsoleFixtureTest {
 
     @Test
     void idleLoginsOfAnotherAccountDoNotLockOutAdministrator() throws Exception {
-        console.people.operator("ops", Role.ADMIN);
-        console.people.operator("eyes", Role.AUDIT);
+        console.adminAccounts.operator("ops", Role.ADMIN);
+        console.adminAccounts.operator("eyes", Role.AUDIT);
         KeyPair pair = KeyUtils.generateKeyPair("ssh-ed25519", 256);
         console.access
                 .keys("eyes", List.of(PublicKeyEntry.toString(pair.getPublic())))
@@ -220,7 +220,7 @@ final class SshConsoleFixtureTest {
 
     @Test
     void limitsInputBeforeLogin() throws Exception {
-        console.people.operator("ops", Role.ADMIN);
+        console.adminAccounts.operator("ops", Role.ADMIN);
         SshConsoleFixture.until("SSH is open", console::isOpen);
         // SSH_MSG_IGNORE with an empty string, padded to 16 bytes.
         byte[] ignored = HexFormat.of().parseHex("0000000c060200000000000000000000".repeat(1024));

@@ -37,7 +37,7 @@ final class SshPromptTest {
             }
             return Confirmation.of("at last");
         }));
-        console.people.operator("ops", Role.ADMIN);
+        console.adminAccounts.operator("ops", Role.ADMIN);
         ops = new SshPromptClient(console.logIn("ops", "secret"), console.name);
     }
 
@@ -87,7 +87,7 @@ final class SshPromptTest {
 
     @Test
     void programsHaveNoPrompt() throws Exception {
-        console.people.operator("script", Role.API);
+        console.adminAccounts.operator("script", Role.API);
         try (ClientSession session = console.logIn("script", "secret")) {
             assertTrue(new SshPromptClient(session).until("xmpp status").contains("is an API account"));
         }

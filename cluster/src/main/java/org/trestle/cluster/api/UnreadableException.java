@@ -19,8 +19,8 @@ public final class UnreadableException extends IllegalArgumentException {
         return new UnreadableException("was written by a newer version of this program; update this node", true, null);
     }
 
-    static UnreadableException damaged(String how, @Nullable Throwable cause) {
-        return new UnreadableException("is damaged: " + how, false, cause);
+    static UnreadableException damaged(String detail, @Nullable Throwable cause) {
+        return new UnreadableException("is damaged: " + detail, false, cause);
     }
 
     /** Returns whether the data is intact but requires a newer version of this program. */

@@ -26,7 +26,7 @@ final class LoopSender {
     private final TransportBus bus;
     private final EventExecutor loop;
     private final int lane;
-    private final FrameHeader nowhere;
+    private final FrameHeader unaddressedHeader;
     private final Map<NodeId, OutgoingFrames> links = new HashMap<>();
     /**
      * Frames that could not be sent, and unacknowledged frames that were sent before the epoch of this node or of their
@@ -43,16 +43,16 @@ final class LoopSender {
      * A task that waits for acknowledgements.
      *
      * @param numbers the sequence number that each link must acknowledge
-     * @param again whether some returned frames had not been resent yet when the wait began; if so, the task must also
+     * @param awaitsResend whether some returned frames had not been resent yet when the wait began; if so, the task must also
      *     wait for the acknowledgement of the resent frames
      */
-    private record Awaited(Map<OutgoingFrames, Long> numbers, boolean again, Runnable task) {}
+    private record Awaited(Map<OutgoingFrames, Long> numbers, boolean awaitsResend, Runnable task) {}
 
     LoopSender(TransportBus bus, EventExecutor loop, int lane) {
         this.bus = bus;
         this.loop = loop;
         this.lane = lane;
-        this.nowhere = new FrameHeader(0, 0, lane, 0, false);
+        this.unaddressedHeader = new FrameHeader(0, 0, lane, 0, false);
     }
 
     EventExecutor loop() {
@@ -69,7 +69,7 @@ final class LoopSender {
         long epoch = bus.epoch();
         OutgoingFrames link = link(node, epoch);
         if (link == null) {
-            return keep ? returnLater(sent(node, frame, nowhere)) : refuse(frame);
+            return keep ? returnLater(sent(node, frame, unaddressedHeader)) : refuse(frame);
         }
         if (!link.fits(frame.readableBytes(), Priority.RESERVED)) {
             return refuse(frame);
@@ -93,7 +93,7 @@ final class LoopSender {
      * soon as this node is serving clients. Returns false if there is no room for it.
      */
     boolean keep(NodeId node, ByteBuf frame, long at, long position) {
-        OutgoingFrames.Sent sent = new OutgoingFrames.Sent(node, tagged(frame, nowhere), at, position);
+        OutgoingFrames.Sent sent = new OutgoingFrames.Sent(node, tagged(frame, unaddressedHeader), at, position);
         return returnLater(sent) == SendResult.SENT;
     }
 
@@ -153,7 +153,8 @@ final class LoopSender {
         if (epoch == 0 || bus.isOver(node, receiver)) {
             return null;
         }
-        OutgoingFrames fresh = new OutgoingFrames(node, epoch, receiver, bus.budget(), frame -> bus.tell(node, frame));
+        OutgoingFrames fresh =
+                new OutgoingFrames(node, epoch, receiver, bus.budget(), frame -> bus.writeToLink(node, frame));
         links.put(node, fresh);
         return fresh;
     }
@@ -212,7 +213,7 @@ final class LoopSender {
         for (Awaited each : now) {
             Map<OutgoingFrames, Long> numbers = each.numbers;
             numbers.entrySet().removeIf(one -> one.getKey().acknowledged() >= one.getValue());
-            if (each.again || numbers.keySet().stream().anyMatch(link -> links.get(link.node()) != link)) {
+            if (each.awaitsResend || numbers.keySet().stream().anyMatch(link -> links.get(link.node()) != link)) {
                 onAcknowledged(each.task); // The returned frames have been resent, so wait for them too.
             } else if (numbers.isEmpty()) {
                 each.task.run();

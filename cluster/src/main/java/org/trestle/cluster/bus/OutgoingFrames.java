@@ -127,19 +127,19 @@ final class OutgoingFrames {
     }
 
     /**
-     * Sends a frame. If there is no link, the frame is queued if {@code keep} is true; otherwise the call returns false
+     * Sends a frame. If there is no link, the frame is queued if {@code queueIfDown} is true; otherwise the call returns false
      * and has no effect.
      */
-    boolean send(Sent sent, boolean keep) {
+    boolean send(Sent sent, boolean queueIfDown) {
         boolean inTurn = written == unacknowledged.size();
-        boolean gone = inTurn && link.test(sent.frame().retainedDuplicate());
-        if (!gone && !keep) {
+        boolean transmitted = inTurn && link.test(sent.frame().retainedDuplicate());
+        if (!transmitted && !queueIfDown) {
             return false;
         }
         unacknowledged.add(sent);
         budget.acquire(sent.frame());
         bytes += sent.frame().readableBytes();
-        if (gone) {
+        if (transmitted) {
             written++;
         }
         return true;

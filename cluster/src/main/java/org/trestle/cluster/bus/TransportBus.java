@@ -147,12 +147,12 @@ public final class TransportBus implements NodeBus {
         return verdict;
     }
 
-    private SendResult send(NodeId node, ByteBuf frame, boolean keep) {
+    private SendResult send(NodeId node, ByteBuf frame, boolean queueIfDown) {
         LoopSender sender = sender();
         if (sender.loop().inEventLoop()) {
-            return counted(sender.send(node, frame, keep, null));
+            return counted(sender.send(node, frame, queueIfDown, null));
         }
-        if (!keep && (epoch() == 0 || !transport.writable(node))) {
+        if (!queueIfDown && (epoch() == 0 || !transport.writable(node))) {
             frame.release();
             return counted(SendResult.UNREACHABLE);
         }
@@ -193,9 +193,9 @@ public final class TransportBus implements NodeBus {
 
     private void onAll(BiConsumer<LoopSender, Runnable> work, Runnable task) {
         List<LoopSender> all = List.copyOf(lanes.values());
-        AtomicInteger left = new AtomicInteger(all.size() + 1);
+        AtomicInteger remaining = new AtomicInteger(all.size() + 1);
         Runnable onAck = () -> {
-            if (left.decrementAndGet() == 0) {
+            if (remaining.decrementAndGet() == 0) {
                 task.run();
             }
         };
@@ -356,7 +356,7 @@ public final class TransportBus implements NodeBus {
         return transport.writable(node);
     }
 
-    boolean tell(NodeId node, ByteBuf frame) {
+    boolean writeToLink(NodeId node, ByteBuf frame) {
         return transport.send(node, SUBJECT, frame);
     }
 
@@ -441,13 +441,13 @@ public final class TransportBus implements NodeBus {
     /** Stops sending and returning frames, and saves the unacknowledged ones in {@code held} using {@code files}. */
     public CompletionStage<Void> close(HeldFrameStore held, Executor files) {
         returnHandler = null;
-        Queue<HeldFrameStore.Held> left = new ConcurrentLinkedQueue<>();
+        Queue<HeldFrameStore.Held> remaining = new ConcurrentLinkedQueue<>();
         return CompletableFuture.allOf(lanes.values().stream()
                         .map(sender -> CompletableFuture.runAsync(
-                                () -> sender.close().forEach(sent -> left.add(held(sent))), sender.loop()))
+                                () -> sender.close().forEach(sent -> remaining.add(held(sent))), sender.loop()))
                         .toArray(CompletableFuture[]::new))
                 .thenRunAsync(
-                        () -> held.write(left.stream()
+                        () -> held.write(remaining.stream()
                                 .sorted(Comparator.comparing(HeldFrameStore.Held::at))
                                 .toList()),
                         files);

@@ -17,12 +17,12 @@ import org.trestle.cluster.transport.PeerTransport;
  */
 final class AppliedIndexReporter {
     private static final String APPLIED = "applied";
-    private static final String WANTED = "wanted";
+    private static final String REPORT_REQUEST = "wanted";
     /**
      * The index that a member is assumed to wait for if it has never sent a request. Such a member receives every
      * report.
      */
-    private static final long EVERYTHING = Long.MAX_VALUE;
+    private static final long ALL_ENTRIES = Long.MAX_VALUE;
 
     private final PeerTransport transport;
     private final MemberView members;
@@ -34,14 +34,14 @@ final class AppliedIndexReporter {
     /**
      * A member's request for reports, which is valid in one of its epochs.
      *
-     * @param wanted the highest index that it has asked for, or {@link #EVERYTHING}
+     * @param wanted the highest index that it has asked for, or {@link #ALL_ENTRIES}
      * @param reported the last applied index reported to it
      */
     private record Interest(long epoch, long wanted, long reported) {}
 
     /**
      * @param loop a serial executor
-     * @param learned runs when a member has reported its applied index
+     * @param onReport runs when a member has reported its applied index
      */
     AppliedIndexReporter(
             PeerTransport transport,
@@ -49,18 +49,18 @@ final class AppliedIndexReporter {
             MemberPinger pings,
             LongSupplier applied,
             Executor loop,
-            Runnable learned) {
+            Runnable onReport) {
         this.transport = transport;
         this.members = members;
         this.pings = pings;
         this.applied = applied;
         transport.onMessage(APPLIED, (from, body) -> {
             if (body.readableBytes() >= Long.BYTES) {
-                pings.learn(from, body.readLong());
-                learned.run();
+                pings.recordAppliedIndex(from, body.readLong());
+                onReport.run();
             }
         });
-        transport.onMessage(WANTED, (from, body) -> {
+        transport.onMessage(REPORT_REQUEST, (from, body) -> {
             if (body.readableBytes() >= Long.BYTES) {
                 long index = body.readLong();
                 loop.execute(() -> wanted(from, index));
@@ -72,7 +72,7 @@ final class AppliedIndexReporter {
     void requestReports(long index) {
         for (NodeId member : members.members()) {
             if (!member.equals(transport.self()) && pings.applied(member) < index) {
-                transport.send(member, WANTED, body(index));
+                transport.send(member, REPORT_REQUEST, body(index));
             }
         }
     }
@@ -81,7 +81,7 @@ final class AppliedIndexReporter {
         hasPendingReports = true; // Set this flag before reading the applied index.
         Interest known = interest(from);
         long now = applied.getAsLong();
-        long before = known == null || known.wanted() == EVERYTHING ? index : known.wanted();
+        long before = known == null || known.wanted() == ALL_ENTRIES ? index : known.wanted();
         interests.put(from, new Interest(members.epoch(from), Math.max(before, index), now));
         if (now >= index) {
             // Send it even if it was reported before, because that message may have been lost.
@@ -106,7 +106,7 @@ final class AppliedIndexReporter {
         for (NodeId member : members.members()) {
             if (!member.equals(transport.self())) {
                 Interest known = interest(member);
-                long wanted = known == null ? EVERYTHING : known.wanted();
+                long wanted = known == null ? ALL_ENTRIES : known.wanted();
                 if (known == null || known.reported() < Math.min(wanted, now)) {
                     transport.send(member, APPLIED, body(now));
                     interests.put(member, new Interest(members.epoch(member), wanted, now));

@@ -27,12 +27,12 @@ final class ApplyWaitQueue {
 
     private final Timers timers;
     private final Duration checkInterval;
-    private final AppliedCheck everywhere;
-    private final LongConsumer ask;
+    private final AppliedCheck appliedCheck;
+    private final LongConsumer requestReports;
     private final Executor notifier;
     private final AtomicBoolean checking = new AtomicBoolean();
     private final ConcurrentLinkedQueue<Waiter> waiters = new ConcurrentLinkedQueue<>();
-    private final AtomicBoolean asking = new AtomicBoolean();
+    private final AtomicBoolean requestScheduled = new AtomicBoolean();
     private final AtomicLong highest = new AtomicLong();
     private final AtomicBoolean watching = new AtomicBoolean();
 
@@ -40,16 +40,20 @@ final class ApplyWaitQueue {
 
     /**
      * @param checkInterval the interval at which waiters are checked if no reports arrive
-     * @param ask asks the other members to report when they have applied an entry
+     * @param requestReports asks the other members to report when they have applied an entry
      * @param notifier the executor that scans the queue and completes the waiters, whose callbacks do work on behalf of
      *     clients
      */
     ApplyWaitQueue(
-            Timers timers, Duration checkInterval, AppliedCheck everywhere, LongConsumer ask, Executor notifier) {
+            Timers timers,
+            Duration checkInterval,
+            AppliedCheck appliedCheck,
+            LongConsumer requestReports,
+            Executor notifier) {
         this.timers = timers;
         this.checkInterval = checkInterval;
-        this.everywhere = everywhere;
-        this.ask = ask;
+        this.appliedCheck = appliedCheck;
+        this.requestReports = requestReports;
         this.notifier = notifier;
     }
 
@@ -58,16 +62,16 @@ final class ApplyWaitQueue {
      * @param timeout the maximum wait
      */
     CompletionStage<Void> await(long index, @Nullable NodeId owner, Duration timeout) {
-        if (everywhere.isApplied(index, owner)) {
+        if (appliedCheck.isApplied(index, owner)) {
             return CompletableFuture.completedFuture(null);
         }
         CompletableFuture<Void> done = new CompletableFuture<>();
         waiters.add(new Waiter(index, owner, timers.nanos() + timeout.toNanos(), done));
-        if (highest.getAndAccumulate(index, Math::max) < index && asking.compareAndSet(false, true)) {
+        if (highest.getAndAccumulate(index, Math::max) < index && requestScheduled.compareAndSet(false, true)) {
             // One request covers all waiters of a batch.
             notifier.execute(() -> {
-                asking.set(false);
-                ask.accept(highest.get());
+                requestScheduled.set(false);
+                requestReports.accept(highest.get());
             });
         }
         check(); // a report may have arrived between the first check and adding the waiter
@@ -95,7 +99,7 @@ final class ApplyWaitQueue {
         List<Waiter> ready = new ArrayList<>();
         for (Iterator<Waiter> each = waiters.iterator(); each.hasNext(); ) {
             Waiter waiter = each.next();
-            if (now - waiter.deadline() >= 0 || everywhere.isApplied(waiter.index(), waiter.owner())) {
+            if (now - waiter.deadline() >= 0 || appliedCheck.isApplied(waiter.index(), waiter.owner())) {
                 each.remove();
                 ready.add(waiter);
             }
@@ -109,7 +113,7 @@ final class ApplyWaitQueue {
                 watching.set(false);
                 check();
                 if (!waiters.isEmpty()) {
-                    ask.accept(highest.get());
+                    requestReports.accept(highest.get());
                 }
                 watchDeadlines();
             });

@@ -74,7 +74,7 @@ public final class Liveness implements AutoCloseable {
     private long gaps;
     private volatile long lastEvaluated;
     /** When the next periodic check is due. */
-    private volatile long next;
+    private volatile long nextCheckNanos;
 
     private volatile long lastPaused;
     private volatile @Nullable Fence fence;
@@ -86,7 +86,7 @@ public final class Liveness implements AutoCloseable {
     /** When the next ping round is due. */
     private long round;
     /** The earliest time at which a silent member must be declared lost. */
-    private long overdue;
+    private long nextLossDeadline;
 
     /**
      * Another member's epoch, and the time at which this leader first saw it. When the leader decides whether the
@@ -120,16 +120,16 @@ public final class Liveness implements AutoCloseable {
         this.loop = loop;
         this.notifier = notifier;
         // Handlers can be called as soon as they are registered, so the queue that they notify must exist first.
-        waiting =
-                new ApplyWaitQueue(timers, lease.ping().dividedBy(4), this::isAppliedEverywhere, this::want, notifier);
+        waiting = new ApplyWaitQueue(
+                timers, lease.ping().dividedBy(4), this::isAppliedEverywhere, this::requestReports, notifier);
         pings = new MemberPinger(
-                transport, members, timers, lease.ping(), applied::get, this::newsLater, this::answered);
-        position = new AppliedIndexReporter(transport, members, pings, applied::get, loop, this::learned);
+                transport, members, timers, lease.ping(), applied::get, this::scheduleEvaluation, this::onPingResponse);
+        position = new AppliedIndexReporter(transport, members, pings, applied::get, loop, this::onIndexReported);
         applied.set(log.status().appliedIndex());
         lastQuorum = timers.nanos();
         pingInterval = lease.ping();
         round = lastQuorum;
-        next = lastQuorum;
+        nextCheckNanos = lastQuorum;
         changes = log.onChange(this::logChanged);
         refusals = transport.onRefused(node -> {
             pings.refused(node);
@@ -174,7 +174,7 @@ public final class Liveness implements AutoCloseable {
         }
         evaluate();
         long pause = pause(now);
-        next = now + pause;
+        nextCheckNanos = now + pause;
         tick = timers.after(Duration.ofNanos(pause), () -> loop.execute(this::runPeriodicCheck));
     }
 
@@ -184,17 +184,17 @@ public final class Liveness implements AutoCloseable {
      */
     private long pause(long now) {
         long pause = serving ? pingInterval.toNanos() : lease.lease().toNanos() / CHECKS_PER_LEASE;
-        for (long left : new long[] {round - now, lastQuorum + lease.lease().toNanos() - now, overdue - now}) {
+        for (long left : new long[] {round - now, lastQuorum + lease.lease().toNanos() - now, nextLossDeadline - now}) {
             pause = left > 0 ? Math.min(pause, left) : pause;
         }
         return pause;
     }
 
-    private void want(long index) {
+    private void requestReports(long index) {
         position.requestReports(index);
     }
 
-    private void newsLater() {
+    private void scheduleEvaluation() {
         loop.execute(this::reevaluate);
     }
 
@@ -209,7 +209,7 @@ public final class Liveness implements AutoCloseable {
      * Handles a ping response. It schedules a task only if this node is not serving or a caller is waiting, because
      * each task wakes a thread.
      */
-    private void answered() {
+    private void onPingResponse() {
         if (!serving || !waiting.isEmpty()) {
             loop.execute(this::reevaluate);
         }
@@ -242,25 +242,25 @@ public final class Liveness implements AutoCloseable {
         waiting.check();
     }
 
-    private void learned() {
+    private void onIndexReported() {
         waiting.check();
     }
 
     private void evaluate() {
         LogStatus status = log.status();
         long now = timers.nanos();
-        if (alone(status)) {
+        if (isOnlyMember(status)) {
             lastQuorum = now; // No other node exists that could declare this one lost.
         }
         // After a gap (the process was paused, or quorum was lost), this node may have been declared lost in an entry
         // that it has not received yet. It must start a new epoch before it serves again.
         if (now - lastQuorum >= lease.lease().toNanos()) {
             if (ownEpoch != NONE) {
-                boolean still = lastEvaluated != 0
+                boolean paused = lastEvaluated != 0
                         && now - lastEvaluated > lease.lease().toNanos() / 2;
                 fence = new Fence(
                         ownEpoch,
-                        still ? NodeDownReason.STOOD_STILL : NodeDownReason.CUT_OFF,
+                        paused ? NodeDownReason.STOOD_STILL : NodeDownReason.CUT_OFF,
                         Duration.ofNanos(now - lastQuorum));
             }
             ownEpoch = NONE;
@@ -287,7 +287,7 @@ public final class Liveness implements AutoCloseable {
     }
 
     /** Returns whether this node is the only member and therefore always has quorum. */
-    private boolean alone(LogStatus status) {
+    private boolean isOnlyMember(LogStatus status) {
         return status.members().size() == 1 && status.members().get(0).id().equals(transport.self());
     }
 
@@ -316,12 +316,12 @@ public final class Liveness implements AutoCloseable {
                 }));
     }
 
-    private void serve(boolean may) {
-        if (serving == may) {
+    private void serve(boolean mayServeClients) {
+        if (serving == mayServeClients) {
             return;
         }
-        serving = may;
-        if (may) {
+        serving = mayServeClients;
+        if (mayServeClients) {
             fence = null;
             LOG.info("serving: this node has a quorum, run={}", ownEpoch);
             reportApplied();
@@ -335,11 +335,11 @@ public final class Liveness implements AutoCloseable {
                             : "its epoch has ended");
         }
         List<Consumer<Boolean>> current = List.copyOf(listeners);
-        notifier.execute(() -> current.forEach(listener -> listener.accept(may)));
+        notifier.execute(() -> current.forEach(listener -> listener.accept(mayServeClients)));
     }
 
     private void lead(boolean leads, long now) {
-        overdue = now + lease.lease().toNanos();
+        nextLossDeadline = now + lease.lease().toNanos();
         if (!leads) {
             leading = false;
             return;
@@ -370,7 +370,7 @@ public final class Liveness implements AutoCloseable {
         boolean gone = left || pings.lastGone(member) > seen.since();
         long timeoutNanos = lease.lease().plus(lease.margin()).toNanos();
         if (!gone && silent < timeoutNanos) {
-            overdue = now + Math.min(overdue - now, timeoutNanos - silent);
+            nextLossDeadline = now + Math.min(nextLossDeadline - now, timeoutNanos - silent);
             return;
         }
         if (Long.valueOf(epoch).equals(declaring.get(member))) {
@@ -408,9 +408,9 @@ public final class Liveness implements AutoCloseable {
     }
 
     private boolean reachable(NodeId member, long now) {
-        long heard = pings.lastHeard(member);
+        long lastContact = pings.lastHeard(member);
         long maxSilence = Math.min(pingInterval.toNanos() * 3, lease.lease().toNanos() * 2 / 5);
-        return heard != 0 && now - heard < maxSilence && mayServe(member);
+        return lastContact != 0 && now - lastContact < maxSilence && mayServe(member);
     }
 
     /** Completes when every reachable member has applied the entry at {@code index}, or after a bounded wait. */
@@ -442,8 +442,8 @@ public final class Liveness implements AutoCloseable {
 
     /** Returns the time since the last contact with a member, or null if there was none. */
     public @Nullable Duration sinceHeard(NodeId member) {
-        long heard = pings.lastHeard(member);
-        return heard == 0 ? null : Duration.ofNanos(Math.max(0, timers.nanos() - heard));
+        long lastContact = pings.lastHeard(member);
+        return lastContact == 0 ? null : Duration.ofNanos(Math.max(0, timers.nanos() - lastContact));
     }
 
     /**
@@ -464,7 +464,7 @@ public final class Liveness implements AutoCloseable {
     }
 
     private boolean isPaused(long now) {
-        return lastEvaluated != 0 && now - next > lease.lease().toNanos() / PAUSE_LEASE_DIVISOR;
+        return lastEvaluated != 0 && now - nextCheckNanos > lease.lease().toNanos() / PAUSE_LEASE_DIVISOR;
     }
 
     /**

@@ -32,7 +32,7 @@ final class MemberPinger {
     private final LongSupplier applied;
     private final Runnable onChange;
     private final Runnable answered;
-    private final Map<NodeId, Seen> seen = new ConcurrentHashMap<>();
+    private final Map<NodeId, MemberContact> seen = new ConcurrentHashMap<>();
     private int rounds;
 
     /**
@@ -42,33 +42,33 @@ final class MemberPinger {
      * @param gone when its process was found to have exited, or 0
      * @param left the epoch whose end the member itself has announced
      * @param applied its applied index
-     * @param asking whether a ping to it is in flight
+     * @param pingInFlight whether a ping to it is in flight
      */
-    private record Seen(long answered, long gone, long left, long applied, boolean asking) {
-        static final Seen NOTHING = new Seen(0, 0, 0, 0, false);
+    private record MemberContact(long answered, long gone, long left, long applied, boolean pingInFlight) {
+        static final MemberContact NOTHING = new MemberContact(0, 0, 0, 0, false);
 
-        Seen asked() {
-            return new Seen(answered, gone, left, applied, true);
+        MemberContact withPingInFlight() {
+            return new MemberContact(answered, gone, left, applied, true);
         }
 
-        Seen heard(long now, long index) {
-            return new Seen(now, 0, left, Math.max(applied, index), false);
+        MemberContact heard(long now, long index) {
+            return new MemberContact(now, 0, left, Math.max(applied, index), false);
         }
 
-        Seen silent() {
-            return new Seen(answered, gone, left, applied, false);
+        MemberContact withoutResponse() {
+            return new MemberContact(answered, gone, left, applied, false);
         }
 
-        Seen gone(long now) {
-            return new Seen(answered, now, left, applied, asking);
+        MemberContact gone(long now) {
+            return new MemberContact(answered, now, left, applied, pingInFlight);
         }
 
-        Seen left(long epoch) {
-            return new Seen(answered, gone, epoch, applied, asking);
+        MemberContact left(long epoch) {
+            return new MemberContact(answered, gone, epoch, applied, pingInFlight);
         }
 
-        Seen withApplied(long index) {
-            return new Seen(answered, 0, left, Math.max(applied, index), asking);
+        MemberContact withApplied(long index) {
+            return new MemberContact(answered, 0, left, Math.max(applied, index), pingInFlight);
         }
     }
 
@@ -94,14 +94,14 @@ final class MemberPinger {
         this.answered = answered;
         transport.handle(SUBJECT, (from, body) -> {
             if (body.length == Long.BYTES) {
-                learn(from, ByteBuffer.wrap(body).getLong());
+                recordAppliedIndex(from, ByteBuffer.wrap(body).getLong());
             }
             return CompletableFuture.completedFuture(position());
         });
         transport.handle(LEAVE, (from, body) -> {
             if (body.length == Long.BYTES) {
                 long epoch = ByteBuffer.wrap(body).getLong();
-                seen.merge(from, Seen.NOTHING.left(epoch), (old, fresh) -> old.left(epoch));
+                seen.merge(from, MemberContact.NOTHING.left(epoch), (old, fresh) -> old.left(epoch));
                 onChange.run();
             }
             return CompletableFuture.completedFuture(new byte[0]);
@@ -133,22 +133,22 @@ final class MemberPinger {
     }
 
     private void ping(NodeId member) {
-        Seen before = seen.getOrDefault(member, Seen.NOTHING);
-        if (before.asking()) {
+        MemberContact before = seen.getOrDefault(member, MemberContact.NOTHING);
+        if (before.pingInFlight()) {
             return;
         }
-        seen.put(member, before.asked());
+        seen.put(member, before.withPingInFlight());
         transport.request(member, SUBJECT, position(), timeout).whenComplete((answer, failure) -> {
             if (failure == null) {
                 long index =
                         answer.length == Long.BYTES ? ByteBuffer.wrap(answer).getLong() : 0;
                 seen.merge(
                         member,
-                        Seen.NOTHING.heard(timers.nanos(), index),
+                        MemberContact.NOTHING.heard(timers.nanos(), index),
                         (old, fresh) -> old.heard(fresh.answered(), index));
                 answered.run();
             } else {
-                seen.computeIfPresent(member, (id, old) -> old.silent());
+                seen.computeIfPresent(member, (id, old) -> old.withoutResponse());
                 if (isRefused(failure)) {
                     refused(member);
                 }
@@ -187,8 +187,8 @@ final class MemberPinger {
     }
 
     /** Records the applied index that a member has reported. */
-    void learn(NodeId member, long index) {
-        seen.merge(member, Seen.NOTHING.withApplied(index), (old, fresh) -> old.withApplied(index));
+    void recordAppliedIndex(NodeId member, long index) {
+        seen.merge(member, MemberContact.NOTHING.withApplied(index), (old, fresh) -> old.withApplied(index));
     }
 
     private byte[] position() {
@@ -199,7 +199,7 @@ final class MemberPinger {
     long lastHeard(NodeId member) {
         return Math.max(
                 transport.lastHeard(member),
-                seen.getOrDefault(member, Seen.NOTHING).answered());
+                seen.getOrDefault(member, MemberContact.NOTHING).answered());
     }
 
     /** Returns whether the member's process has exited or shut down, as opposed to being slow or behind a firewall. */
@@ -209,16 +209,16 @@ final class MemberPinger {
 
     /** Returns when the member's process was last found to have exited, or 0 if it is presumed alive. */
     long lastGone(NodeId member) {
-        long gone = seen.getOrDefault(member, Seen.NOTHING).gone();
+        long gone = seen.getOrDefault(member, MemberContact.NOTHING).gone();
         return gone > transport.lastHeard(member) ? gone : 0;
     }
 
     /** Returns whether the member itself has announced the end of this epoch. */
     boolean hasLeft(NodeId member, long epoch) {
-        return epoch != 0 && seen.getOrDefault(member, Seen.NOTHING).left() == epoch;
+        return epoch != 0 && seen.getOrDefault(member, MemberContact.NOTHING).left() == epoch;
     }
 
     long applied(NodeId member) {
-        return seen.getOrDefault(member, Seen.NOTHING).applied();
+        return seen.getOrDefault(member, MemberContact.NOTHING).applied();
     }
 }

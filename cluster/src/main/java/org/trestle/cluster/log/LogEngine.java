@@ -37,7 +37,7 @@ public interface LogEngine {
             Path directory,
             Start start,
             PeerTransport transport,
-            StateMachine machine,
+            StateMachine stateMachine,
             LogTuning tuning,
             Timers timers);
 }

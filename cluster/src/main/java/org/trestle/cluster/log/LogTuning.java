@@ -49,8 +49,8 @@ public record LogTuning(
      */
     public LogTuning forLease(Duration lease) {
         Duration max = lease.dividedBy(4).minus(heartbeatInterval());
-        Duration longer = max.isNegative() ? Duration.ZERO : max.compareTo(election) < 0 ? max : election;
-        return new LogTuning(election, heartbeat, request, submit, pending, longer);
+        Duration delay = max.isNegative() ? Duration.ZERO : max.compareTo(election) < 0 ? max : election;
+        return new LogTuning(election, heartbeat, request, submit, pending, delay);
     }
 
     /** Returns the time after which the next heartbeat is overdue. */

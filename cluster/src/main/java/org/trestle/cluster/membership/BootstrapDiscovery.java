@@ -31,7 +31,7 @@ record BootstrapDiscovery(@Nullable NodeAddress member, List<String> unreachable
                 CompletableFuture.completedFuture(new BootstrapDiscovery(null, List.of()));
         for (NodeAddress other : others) {
             CompletionStage<BootstrapDiscovery> one = credential
-                    .ask(client, other, MembershipRequestHandler.CLUSTERED, new byte[0])
+                    .call(client, other, MembershipRequestHandler.CLUSTERED, new byte[0])
                     .handle((answer, failure) -> {
                         if (failure != null) {
                             return new BootstrapDiscovery(null, List.of(Failures.describe(Failures.cause(failure))));

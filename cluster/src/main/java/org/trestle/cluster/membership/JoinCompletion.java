@@ -97,7 +97,7 @@ final class JoinCompletion {
                         new RetryLaterException("the cluster has not made this node a voter yet"));
     }
 
-    private CompletionStage<Void> abandon(String why, Consumer<String> progress) {
+    private CompletionStage<Void> abandon(String reason, Consumer<String> progress) {
         CompletionStage<Void> undone;
         try {
             undone = cancel(progress);
@@ -105,10 +105,10 @@ final class JoinCompletion {
             undone = CompletableFuture.failedFuture(unreadable);
         }
         return undone.handle((rollBack, failure) -> failure == null
-                        ? StepRunner.<Void>refuse("joining failed: " + why
+                        ? StepRunner.<Void>refuse("joining failed: " + reason
                                 + ". The cluster has discarded this attempt, and this node runs stand-alone as before. "
                                 + "Print a new token and try again.")
-                        : StepRunner.<Void>refuse("joining failed: " + why
+                        : StepRunner.<Void>refuse("joining failed: " + reason
                                 + ", and no member confirmed that the attempt was discarded ("
                                 + Failures.describe(failure)
                                 + "). This node refuses connections until it is a voter: run the same command again "

@@ -28,16 +28,16 @@ sealed interface JoinCredential {
     }
 
     /** Sends a request to a member, authenticated with this credential. */
-    default CompletionStage<byte[]> ask(NonMemberClient client, NodeAddress member, String subject, byte[] request) {
+    default CompletionStage<byte[]> call(NonMemberClient client, NodeAddress member, String subject, byte[] request) {
         if (this instanceof Trusted trusted) {
             byte[] unproven = new AdmissionProtocol.SignedRequest(new byte[0], request).encode();
-            return client.askTrusted(member, trusted.own(), trusted.bundle(), subject, unproven)
+            return client.callWithTrustBundle(member, trusted.own(), trusted.bundle(), subject, unproven)
                     .exceptionallyCompose(failure -> StepRunner.refuse(Failures.describe(failure)
                             + ". If the address is correct, install a bundle with the certificates of both nodes "
                             + "on both nodes: \"xmpp cluster trust <bundle>\"."));
         }
         InviteToken token = ((Invited) this).token();
-        return client.ask(
+        return client.call(
                 member,
                 token.caFingerprint(),
                 subject,

@@ -30,7 +30,7 @@ final class JoinProcedure {
     static final String PREPARED = "prepared";
     static final String SWAPPED = "swapped";
 
-    private static final String AUTHORITY = "authority";
+    private static final String CA_FINGERPRINT_KEY = "authority";
     private static final String MEMBER = "member";
     private static final Duration RETRY_DELAY = Duration.ofMillis(300);
     private static final Duration ADMISSION_TIMEOUT = Duration.ofSeconds(10);
@@ -62,8 +62,8 @@ final class JoinProcedure {
             boolean expelled,
             Consumer<String> progress,
             AtomicBoolean answered) {
-        boolean leadsTo(@Nullable String authority) {
-            return authority != null && authority.equals(credential.caFingerprint());
+        boolean leadsTo(@Nullable String caFingerprint) {
+            return caFingerprint != null && caFingerprint.equals(credential.caFingerprint());
         }
     }
 
@@ -97,7 +97,7 @@ final class JoinProcedure {
         }
         boolean same = unfinished != null && facts(arguments).equals(unfinished.facts());
         if (unfinished != null && unfinished.done().equals(SWAPPED)) {
-            return same || arguments.leadsTo(unfinished.facts().get(AUTHORITY))
+            return same || arguments.leadsTo(unfinished.facts().get(CA_FINGERPRINT_KEY))
                     ? completion.finish(progress)
                     : StepRunner.refuse("this node is in the middle of joining another cluster, through "
                             + unfinished.facts().get(MEMBER)
@@ -115,7 +115,7 @@ final class JoinProcedure {
                 arguments,
                 same
                         || (unfinished != null
-                                && arguments.leadsTo(unfinished.facts().get(AUTHORITY))));
+                                && arguments.leadsTo(unfinished.facts().get(CA_FINGERPRINT_KEY))));
     }
 
     /**
@@ -144,8 +144,8 @@ final class JoinProcedure {
 
     private static Map<String, String> facts(JoinArguments arguments) {
         Map<String, String> facts = new TreeMap<>();
-        String authority = arguments.credential().caFingerprint();
-        facts.put(AUTHORITY, authority == null ? "bundle" : authority);
+        String caFingerprint = arguments.credential().caFingerprint();
+        facts.put(CA_FINGERPRINT_KEY, caFingerprint == null ? "bundle" : caFingerprint);
         facts.put(MEMBER, arguments.member().toString());
         return facts;
     }
@@ -179,7 +179,7 @@ final class JoinProcedure {
             }
             DurableFiles.deleteTree(directories.former);
             journal.write(entry);
-            if (!NodeIdentity.present(directories.next)) {
+            if (!NodeIdentity.exists(directories.next)) {
                 ClusterCa none = ClusterCa.create(host.timers().now());
                 NodeIdentity.create(
                                 NodeId.random(host.random()),
@@ -208,7 +208,7 @@ final class JoinProcedure {
 
     private CompletionStage<Void> compare(JoinArguments arguments) {
         DataLossCheck comparison = new DataLossCheck(
-                arguments.credential().invitation(), body -> ask(arguments, TableDiffProtocol.SUBJECT, body));
+                arguments.credential().invitation(), body -> callMember(arguments, TableDiffProtocol.SUBJECT, body));
         return comparison.run(host.tables(), host.tableNames()).thenCompose(losses -> {
             if (!comparison.replaced().isEmpty()) {
                 arguments
@@ -244,7 +244,7 @@ final class JoinProcedure {
                 host.timers(),
                 RETRY_DELAY,
                 ADMISSION_TIMEOUT,
-                () -> ask(arguments, AdmissionProtocol.SUBJECT, request.encode())
+                () -> callMember(arguments, AdmissionProtocol.SUBJECT, request.encode())
                         .thenCompose(bytes -> {
                             AdmissionProtocol.Response answer = AdmissionProtocol.Response.decode(bytes);
                             return switch (answer.verdict()) {
@@ -282,13 +282,13 @@ final class JoinProcedure {
      * Sends a request to the member. A member that has answered once accepts this node's credential, so a later
      * rejection is caused by its per-minute rate limit and is retried.
      */
-    private CompletionStage<byte[]> ask(JoinArguments arguments, String subject, byte[] body) {
+    private CompletionStage<byte[]> callMember(JoinArguments arguments, String subject, byte[] body) {
         AtomicBoolean waiting = new AtomicBoolean();
         return StepRunner.retry(
                         host.timers(),
                         RATE_LIMIT_RETRY_DELAY,
                         RATE_LIMIT_TIMEOUT,
-                        () -> arguments.credential().ask(client, arguments.member(), subject, body),
+                        () -> arguments.credential().call(client, arguments.member(), subject, body),
                         failure -> {
                             boolean retry = arguments.answered().get()
                                     && failure instanceof PeerException peer

@@ -100,7 +100,7 @@ final class LeaveProcedure {
         if (refusal != null) {
             return StepRunner.refuse(refusal);
         }
-        boolean silent = expelled || host.others().isEmpty() || lost;
+        boolean skipNotification = expelled || host.others().isEmpty() || lost;
         if (lost) {
             progress.accept("leaving without notifying the other members: if one of them comes back, run \"xmpp "
                     + "cluster remove " + host.self() + "\" there");
@@ -109,7 +109,7 @@ final class LeaveProcedure {
         // If this node crashed after saving its copy of the tables, the other members may have removed it since then.
         // Its log is then no longer reliable, so a node without quorum keeps the saved copy instead of making a new
         // one.
-        boolean kept = unfinished != null
+        boolean copyAlreadySaved = unfinished != null
                 && unfinished.kind() == MembershipJournal.Kind.LEAVE
                 && status.role() == NodeRole.NO_QUORUM;
         return new StepRunner(host.files(), crashes, progress)
@@ -120,9 +120,9 @@ final class LeaveProcedure {
                 .then(
                         "leave: read",
                         "",
-                        () -> status.role() == NodeRole.NO_QUORUM && !kept ? salvage(progress) : nothing())
+                        () -> status.role() == NodeRole.NO_QUORUM && !copyAlreadySaved ? salvage(progress) : nothing())
                 .work("leave: carry", "keeping a copy of domains, users and call bridges", () -> {
-                    if (kept) {
+                    if (copyAlreadySaved) {
                         return;
                     }
                     DurableFiles.deleteTree(directories.left);
@@ -130,8 +130,8 @@ final class LeaveProcedure {
                     copy.save(host.tables(), host.tableNames());
                     journal.write(new MembershipJournal.Entry(MembershipJournal.Kind.LEAVE, BEGUN, facts));
                 })
-                .then("leave: hand over", "", () -> silent ? nothing() : transferLeadership(progress))
-                .then("leave: tell", "", () -> silent ? nothing() : notifyMembers(progress))
+                .then("leave: hand over", "", () -> skipNotification ? nothing() : transferLeadership(progress))
+                .then("leave: tell", "", () -> skipNotification ? nothing() : notifyMembers(progress))
                 .work(
                         "leave: told",
                         "",

@@ -48,13 +48,13 @@ public final class MemberListFile {
         }
         List<AdmissionProtocol.Member> members = new ArrayList<>();
         for (int i = 1; i < lines.length; i++) {
-            String[] words = lines[i].split(" ", 4);
-            if (words.length == 4) {
+            String[] fields = lines[i].split(" ", 4);
+            if (fields.length == 4) {
                 members.add(new AdmissionProtocol.Member(
-                        new NodeId(words[0]),
-                        words[3],
-                        NodeAddress.parse(words[1], 1),
-                        NodeAddress.parse(words[2], 1)));
+                        new NodeId(fields[0]),
+                        fields[3],
+                        NodeAddress.parse(fields[1], 1),
+                        NodeAddress.parse(fields[2], 1)));
             }
         }
         return members;

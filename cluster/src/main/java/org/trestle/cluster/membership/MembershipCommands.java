@@ -48,11 +48,11 @@ public final class MembershipCommands implements Membership {
     private final MemberRemover removal;
     private final TrustBundleStore trust;
     private final JoinCompletion completion;
-    private final JoinProcedure joiner;
-    private final LeaveProcedure leaver;
+    private final JoinProcedure joinProcedure;
+    private final LeaveProcedure leaveProcedure;
     private final MembershipStatusQuery statusQuery;
     private final AtomicBoolean busy = new AtomicBoolean();
-    private volatile @Nullable MembershipStatus standing;
+    private volatile @Nullable MembershipStatus reportedStatus;
     private volatile CompletionStage<Void> resuming = CompletableFuture.completedFuture(null);
 
     public MembershipCommands(MembershipHost host, NonMemberClient client, TrustBundleStore trust, CrashPoint crashes) {
@@ -61,8 +61,8 @@ public final class MembershipCommands implements Membership {
         this.removal = new MemberRemover(host, crashes);
         this.trust = trust;
         this.completion = new JoinCompletion(host, client, crashes);
-        this.joiner = new JoinProcedure(host, client, completion, crashes);
-        this.leaver = new LeaveProcedure(host, client, crashes);
+        this.joinProcedure = new JoinProcedure(host, client, completion, crashes);
+        this.leaveProcedure = new LeaveProcedure(host, client, crashes);
         this.statusQuery = new MembershipStatusQuery(host, client);
     }
 
@@ -121,12 +121,14 @@ public final class MembershipCommands implements Membership {
         }
         return exclusively(() -> {
             if (invited != null) {
-                return joiner.join(member, invited, dropData, expelled(), progress);
+                return joinProcedure.join(member, invited, dropData, expelled(), progress);
             }
             // A join that is already in progress or finished needs no credential. Check for one first, because this
             // node's certificate may have changed since that join began.
-            CompletionStage<Void> begun = expelled() ? null : joiner.joinedThrough(member, progress);
-            return begun != null ? begun : joiner.join(member, trust.joinCredential(), dropData, expelled(), progress);
+            CompletionStage<Void> existingJoin = expelled() ? null : joinProcedure.joinedThrough(member, progress);
+            return existingJoin != null
+                    ? existingJoin
+                    : joinProcedure.join(member, trust.joinCredential(), dropData, expelled(), progress);
         });
     }
 
@@ -194,7 +196,7 @@ public final class MembershipCommands implements Membership {
                 : exclusively(() -> settled().thenCompose(asked -> removeOther(node, force, progress)));
     }
 
-    private CompletionStage<Void> leaving(LeaveProcedure.LeaveOptions wish) {
+    private CompletionStage<Void> leaving(LeaveProcedure.LeaveOptions leaveOptions) {
         CompletableFuture<Void> known = new CompletableFuture<>();
         if (host.status().role() == NodeRole.NO_QUORUM && !expelled()) {
             // Wait until the node accepts connections, learns that it was removed, or times out.
@@ -207,7 +209,7 @@ public final class MembershipCommands implements Membership {
         } else {
             known.complete(null);
         }
-        return known.thenComposeAsync(ready -> leaver.leave(wish, expelled()), host.files());
+        return known.thenComposeAsync(ready -> leaveProcedure.leave(leaveOptions, expelled()), host.files());
     }
 
     /**
@@ -274,7 +276,7 @@ public final class MembershipCommands implements Membership {
             }
             if (LeaveProcedure.isLeaving(unfinished) && unfinished.done().equals(LeaveProcedure.BEGUN)) {
                 LOG.info("leaving the cluster was interrupted before the other members confirmed it; resuming it");
-                return leaving(leaver.resumeOptions(unfinished, progress))
+                return leaving(leaveProcedure.resumeOptions(unfinished, progress))
                         .whenComplete((done, failure) -> host.notice(
                                 failure == null
                                         ? null
@@ -283,7 +285,7 @@ public final class MembershipCommands implements Membership {
             }
             if (LeaveProcedure.isLeaving(unfinished)) {
                 LOG.info("leaving the cluster was interrupted; resuming it");
-                return leaver.restoreTables(progress);
+                return leaveProcedure.restoreTables(progress);
             }
             return CompletableFuture.completedFuture(null);
         });
@@ -303,11 +305,11 @@ public final class MembershipCommands implements Membership {
 
     private CompletionStage<Boolean> queryStatus() {
         NodeId asked = host.self();
-        return statusQuery.ask().thenApply(answer -> {
+        return statusQuery.query().thenApply(answer -> {
             if (answer == null || answer.member() || !asked.equals(host.self())) {
                 return false;
             }
-            standing = answer;
+            reportedStatus = answer;
             host.notice(answer.notice());
             LOG.warn("{}", answer.notice());
             return true;
@@ -315,7 +317,7 @@ public final class MembershipCommands implements Membership {
     }
 
     private boolean expelled() {
-        return standing != null;
+        return reportedStatus != null;
     }
 
     /** A command that may read files before it begins. */
@@ -336,7 +338,7 @@ public final class MembershipCommands implements Membership {
         }
         CompletionStage<Void> running = CompletableFuture.completedFuture("")
                 .thenComposeAsync(
-                        begun -> {
+                        existingJoin -> {
                             try {
                                 return procedure.begin();
                             } catch (IOException | MembershipException refusal) {
@@ -346,7 +348,7 @@ public final class MembershipCommands implements Membership {
                         host.files());
         return withOperatorMessage(running.whenComplete((done, failure) -> {
             if (failure == null) {
-                standing = null;
+                reportedStatus = null;
             }
             busy.set(false);
         }));

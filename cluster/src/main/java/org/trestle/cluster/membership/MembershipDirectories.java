@@ -16,7 +16,7 @@ import org.trestle.cluster.pki.NodeIdentity;
  * crash between them, the set of existing directories shows how far the switch got.
  */
 public final class MembershipDirectories {
-    private static final String FOUNDER = "founder.pem";
+    private static final String BOOTSTRAP_CA_FILE = "founder.pem";
 
     /** The current membership: identity, log and member list. */
     public final Path current;
@@ -43,12 +43,12 @@ public final class MembershipDirectories {
 
     /** Creates the identity of a stand-alone node with its own CA. An existing complete identity is kept. */
     public static void bootstrap(Path directory, Instant now, SecureRandom random) throws IOException {
-        if (NodeIdentity.present(directory)) {
+        if (NodeIdentity.exists(directory)) {
             return;
         }
         ClusterCa ca = ClusterCa.create(now);
         Files.createDirectories(directory);
-        DurableFiles.write(directory.resolve(FOUNDER), ca.encode());
+        DurableFiles.write(directory.resolve(BOOTSTRAP_CA_FILE), ca.encode());
         NodeIdentity.create(NodeId.random(random), ca, now).save(directory);
     }
 
@@ -57,28 +57,28 @@ public final class MembershipDirectories {
      * in the log. Only in that state may a missing log be replaced by a new, empty one.
      */
     public boolean isBootstrapping() {
-        return Files.exists(current.resolve(FOUNDER));
+        return Files.exists(current.resolve(BOOTSTRAP_CA_FILE));
     }
 
     /** Returns the CA that {@link #bootstrap} created. */
     public byte[] bootstrapCa() throws IOException {
-        return Files.readAllBytes(current.resolve(FOUNDER));
+        return Files.readAllBytes(current.resolve(BOOTSTRAP_CA_FILE));
     }
 
     /** Deletes the local copy of the CA once the CA is in the log. */
     public void finishBootstrap() throws IOException {
         if (isBootstrapping()) {
-            DurableFiles.delete(current.resolve(FOUNDER));
+            DurableFiles.delete(current.resolve(BOOTSTRAP_CA_FILE));
         }
     }
 
     /**
-     * Renames {@link #current} to {@code aside} and {@link #next} to {@link #current}. Resumes where an interrupted
+     * Renames {@link #current} to {@code previous} and {@link #next} to {@link #current}. Resumes where an interrupted
      * call stopped.
      */
-    void swap(Path aside, CrashPoint crashes) throws IOException {
+    void swap(Path previous, CrashPoint crashes) throws IOException {
         if (Files.exists(current) && Files.exists(next)) {
-            DurableFiles.rename(current, aside);
+            DurableFiles.rename(current, previous);
         }
         crashes.before("second rename");
         if (!Files.exists(current)) {
@@ -87,8 +87,8 @@ public final class MembershipDirectories {
     }
 
     /** Reverts a complete or partial {@link #swap} and restores {@link #next}. */
-    void unswap(Path aside, CrashPoint crashes) throws IOException {
-        if (!Files.exists(aside)) {
+    void unswap(Path previous, CrashPoint crashes) throws IOException {
+        if (!Files.exists(previous)) {
             return;
         }
         if (Files.exists(current)) {
@@ -96,6 +96,6 @@ public final class MembershipDirectories {
             DurableFiles.rename(current, next);
         }
         crashes.before("second rename back");
-        DurableFiles.rename(aside, current);
+        DurableFiles.rename(previous, current);
     }
 }

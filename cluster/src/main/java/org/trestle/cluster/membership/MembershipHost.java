@@ -55,7 +55,7 @@ public interface MembershipHost {
     Executor files();
 
     /** Sends an RPC to another member, authenticated as a member. */
-    CompletionStage<byte[]> ask(NodeId member, String subject, byte[] body);
+    CompletionStage<byte[]> callMember(NodeId member, String subject, byte[] body);
 
     /** Removes a node from the replicated state and releases everything that it owns. */
     CompletionStage<Void> forget(NodeId node);
@@ -77,7 +77,7 @@ public interface MembershipHost {
     CompletionStage<Void> recoverFromLocalLog();
 
     /** Starts the membership stored in {@code data/cluster}. */
-    CompletionStage<Void> start(LogEngine.Start how);
+    CompletionStage<Void> start(LogEngine.Start startMode);
 
     /** Returns the other members in the current Raft configuration. */
     Collection<NodeId> others();

@@ -78,8 +78,8 @@ public final class MembershipPolicy {
     }
 
     /** Returns the warning for a removal that leaves two voters, otherwise null. */
-    public static @Nullable String warning(List<Peer> peers, NodeId gone) {
-        return voters(peers, gone) == 2
+    public static @Nullable String warning(List<Peer> peers, NodeId removedNode) {
+        return voters(peers, removedNode) == 2
                 ? "two voters remain: losing either stops the cluster. Join another node soon."
                 : null;
     }

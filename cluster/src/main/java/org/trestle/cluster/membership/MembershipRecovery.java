@@ -25,7 +25,7 @@ public final class MembershipRecovery {
         MembershipJournal.Entry unfinished = journal.read();
         DurableFiles.deleteTree(directories.copy);
         if (unfinished == null) {
-            tidy(directories);
+            deleteLeftovers(directories);
             new TableExportFile(data).clear();
             bootstrapIfNew(directories, timers, random);
             return directories.isBootstrapping() ? LogEngine.Start.BOOTSTRAP : LogEngine.Start.RESUME;
@@ -68,7 +68,7 @@ public final class MembershipRecovery {
         return directories.isBootstrapping() ? LogEngine.Start.BOOTSTRAP : LogEngine.Start.RESUME;
     }
 
-    private static void tidy(MembershipDirectories directories) throws IOException {
+    private static void deleteLeftovers(MembershipDirectories directories) throws IOException {
         if (!Files.exists(directories.current) && Files.exists(directories.former)) {
             DurableFiles.rename(directories.former, directories.current);
         }
@@ -79,7 +79,7 @@ public final class MembershipRecovery {
 
     private static void bootstrapIfNew(MembershipDirectories directories, Timers timers, SecureRandom random)
             throws IOException {
-        if (NodeIdentity.present(directories.current)) {
+        if (NodeIdentity.exists(directories.current)) {
             return;
         }
         String orphanedLogError = orphanedLogError(directories.current.resolve("log"));

@@ -34,13 +34,13 @@ public final class MembershipRequestHandler {
     private static final Logger LOG = LoggerFactory.getLogger("org.trestle.cluster.membership.FrontDesk");
 
     /** The RPC with which a follower forwards an admission request to the leader. */
-    public static final String RELAY = "member.hello";
+    public static final String FORWARDED_ADMISSION = "member.hello";
 
     /** The RPC with which a member requests its own removal. */
     public static final String REMOVE = "member.remove";
 
     /** The RPC with which a node, which need not be a member, queries its membership status. */
-    public static final String STANDING = "member.standing";
+    public static final String STATUS_QUERY = "member.standing";
 
     /** The RPC with which the initial nodes ask each other whether a cluster already exists. */
     public static final String CLUSTERED = "member.clustered";
@@ -60,7 +60,7 @@ public final class MembershipRequestHandler {
     }
 
     /** An admission request in the form in which a follower forwards it. */
-    private record ForwardedRequest(boolean trusted, byte[] binding, byte[] proven) {}
+    private record ForwardedRequest(boolean trusted, byte[] binding, byte[] signedRequest) {}
 
     /**
      * Returns whether a non-member may connect: an invited node, or a removed node that does not know of its removal.
@@ -76,7 +76,7 @@ public final class MembershipRequestHandler {
      * @param binding the SHA-256 of the certificate that this node presented to it
      * @param trusted whether it presented a certificate from the trust bundle and therefore needs no invitation
      */
-    public CompletionStage<byte[]> hello(byte[] proven, byte[] binding, boolean trusted) {
+    public CompletionStage<byte[]> handleAdmission(byte[] signedRequest, byte[] binding, boolean trusted) {
         NodeId leader = host.log().status().leader();
         if (leader == null) {
             return answer(later("the cluster currently has no leader, so it cannot admit a node"));
@@ -84,41 +84,44 @@ public final class MembershipRequestHandler {
         byte[] relayed = FORMAT.write(out -> {
             out.writeBoolean(trusted);
             ByteFormat.bytes(out, binding);
-            ByteFormat.bytes(out, proven);
+            ByteFormat.bytes(out, signedRequest);
         });
-        return leader.equals(host.self()) ? relayed(relayed) : host.ask(leader, RELAY, relayed);
+        return leader.equals(host.self()) ? relayed(relayed) : host.callMember(leader, FORWARDED_ADMISSION, relayed);
     }
 
-    /** Handles {@link #RELAY} from a member. */
+    /** Handles {@link #FORWARDED_ADMISSION} from a member. */
     public CompletionStage<byte[]> relayed(byte[] message) {
-        ForwardedRequest asked = FORMAT.read(
+        ForwardedRequest forwarded = FORMAT.read(
                 message, in -> new ForwardedRequest(in.readBoolean(), ByteFormat.bytes(in), ByteFormat.bytes(in)));
         if (!host.log().status().leading()) {
             return answer(later("the leader is changing"));
         }
-        AdmissionProtocol.SignedRequest proven = AdmissionProtocol.SignedRequest.decode(asked.proven());
-        AdmissionProtocol.Request request = AdmissionProtocol.Request.decode(proven.body());
+        AdmissionProtocol.SignedRequest signedRequest =
+                AdmissionProtocol.SignedRequest.decode(forwarded.signedRequest());
+        AdmissionProtocol.Request request = AdmissionProtocol.Request.decode(signedRequest.body());
         return host.tables()
                 .barrier()
-                .thenComposeAsync(read -> admit(request, proven, asked), host.files())
+                .thenComposeAsync(read -> admit(request, signedRequest, forwarded), host.files())
                 .exceptionally(failure -> later(Failures.describe(failure)))
                 .thenApply(AdmissionProtocol.Response::encode);
     }
 
     private CompletionStage<AdmissionProtocol.Response> admit(
-            AdmissionProtocol.Request request, AdmissionProtocol.SignedRequest proven, ForwardedRequest asked) {
+            AdmissionProtocol.Request request,
+            AdmissionProtocol.SignedRequest signedRequest,
+            ForwardedRequest forwarded) {
         Row row = MembershipRows.invitationRow(host.tables(), request.invitation());
-        String refusal = asked.trusted() ? null : invitation(row, request.id(), proven, asked.binding());
+        String refusal = forwarded.trusted() ? null : invitation(row, request.id(), signedRequest, forwarded.binding());
         if (refusal != null) {
             return done(AdmissionProtocol.Response.refusal(AdmissionProtocol.Verdict.REFUSED, refusal));
         }
         List<Peer> peers = host.status().peers();
-        String objection = MembershipPolicy.join(peers, request.id(), request.cluster());
+        String policyError = MembershipPolicy.join(peers, request.id(), request.cluster());
         Peer holder = MembershipPolicy.holder(peers, request.id(), request.cluster());
-        if (objection != null) {
+        if (policyError != null) {
             boolean mayDie = holder != null && holder.up();
             return done(AdmissionProtocol.Response.refusal(
-                    mayDie ? AdmissionProtocol.Verdict.LATER : AdmissionProtocol.Verdict.REFUSED, objection));
+                    mayDie ? AdmissionProtocol.Verdict.LATER : AdmissionProtocol.Verdict.REFUSED, policyError));
         }
         CompletionStage<Void> cleared = CompletableFuture.completedFuture(null);
         if (holder != null) {
@@ -140,7 +143,8 @@ public final class MembershipRequestHandler {
     }
 
     /** Returns the reason why a proof is invalid, or null if it is valid. */
-    private @Nullable String proofError(@Nullable Row row, AdmissionProtocol.SignedRequest proven, byte[] binding) {
+    private @Nullable String proofError(
+            @Nullable Row row, AdmissionProtocol.SignedRequest signedRequest, byte[] binding) {
         if (row == null) {
             return "this cluster knows no such invitation: it expired long ago or was issued by another " + "cluster."
                     + REMEDY;
@@ -156,7 +160,7 @@ public final class MembershipRequestHandler {
                     + "printed it is wrong: \"timedatectl\" shows them." + REMEDY;
         }
         StoredInvite stored = new StoredInvite(invitation.id(), invitation.digest(), invitation.expires());
-        return stored.accepts(proven.proof(), proven.body(), binding, now)
+        return stored.accepts(signedRequest.proof(), signedRequest.body(), binding, now)
                 ? null
                 : "the token does not match the invitation." + REMEDY;
     }
@@ -167,14 +171,14 @@ public final class MembershipRequestHandler {
 
     /** Returns the reason why an invitation cannot be used, or null if it can. */
     private @Nullable String invitation(
-            @Nullable Row row, NodeId asker, AdmissionProtocol.SignedRequest proven, byte[] binding) {
-        String proofError = proofError(row, proven, binding);
+            @Nullable Row row, NodeId requester, AdmissionProtocol.SignedRequest signedRequest, byte[] binding) {
+        String proofError = proofError(row, signedRequest, binding);
         if (proofError != null || row == null) {
             return proofError;
         }
         MembershipRows.Invitation invitation = invitation(row);
         NodeId usedBy = invitation.usedBy();
-        if (usedBy != null && !usedBy.equals(asker)) {
+        if (usedBy != null && !usedBy.equals(requester)) {
             return "the invitation was used by node " + usedBy + " already, and an invitation admits only one node."
                     + REMEDY;
         }
@@ -208,12 +212,12 @@ public final class MembershipRequestHandler {
     }
 
     private AdmissionProtocol.Response certified(AdmissionProtocol.Request request) {
-        Row authority = host.tables().get(MembershipRows.TABLE, MembershipRows.CA);
-        if (authority == null) {
+        Row caRow = host.tables().get(MembershipRows.TABLE, MembershipRows.CA);
+        if (caRow == null) {
             return later("the cluster has no certificate authority yet");
         }
         try {
-            ClusterCa ca = ClusterCa.decode(authority.value());
+            ClusterCa ca = ClusterCa.decode(caRow.value());
             byte[] certificate =
                     ca.issue(request.id(), request.request(), host.timers().now());
             List<AdmissionProtocol.Member> members = new ArrayList<>();
@@ -232,13 +236,13 @@ public final class MembershipRequestHandler {
 
     /** Handles {@link TableDiffProtocol#SUBJECT} from a joining node. */
     public CompletionStage<byte[]> compare(byte[] message, byte[] binding, boolean trusted) {
-        AdmissionProtocol.SignedRequest proven = AdmissionProtocol.SignedRequest.decode(message);
-        TableDiffProtocol.DiffRequest question = TableDiffProtocol.DiffRequest.decode(proven.body());
-        Row row = MembershipRows.invitationRow(host.tables(), question.invitation());
-        if (question.table().equals(MembershipRows.TABLE)) {
+        AdmissionProtocol.SignedRequest signedRequest = AdmissionProtocol.SignedRequest.decode(message);
+        TableDiffProtocol.DiffRequest diffRequest = TableDiffProtocol.DiffRequest.decode(signedRequest.body());
+        Row row = MembershipRows.invitationRow(host.tables(), diffRequest.invitation());
+        if (diffRequest.table().equals(MembershipRows.TABLE)) {
             return StepRunner.refuse("the table \"" + MembershipRows.TABLE + "\" is internal to the cluster");
         }
-        String proofError = trusted ? null : proofError(row, proven, binding);
+        String proofError = trusted ? null : proofError(row, signedRequest, binding);
         if (proofError != null) {
             return StepRunner.refuse(proofError);
         }
@@ -246,19 +250,19 @@ public final class MembershipRequestHandler {
         return host.tables()
                 .barrier()
                 .thenApplyAsync(
-                        read -> TableDiffProtocol.encode(TableDiffProtocol.missing(question, host.tables())),
+                        read -> TableDiffProtocol.encode(TableDiffProtocol.missing(diffRequest, host.tables())),
                         host.files());
     }
 
-    /** Handles {@link #STANDING} from a node that may not be a member. */
-    public CompletionStage<byte[]> standing(byte[] message) {
-        NodeId asker = MembershipStatus.requester(message);
+    /** Handles {@link #STATUS_QUERY} from a node that may not be a member. */
+    public CompletionStage<byte[]> handleStatusQuery(byte[] message) {
+        NodeId requester = MembershipStatus.requester(message);
         return host.tables().barrier().thenApply(read -> {
-            boolean member = removal.inConfiguration(asker);
-            boolean coming = MembershipRows.joining(host.tables()).stream()
-                    .anyMatch(joining -> joining.id().equals(asker));
-            MembershipRows.Removed removed = MembershipRows.removed(host.tables(), asker);
-            if (member || coming) {
+            boolean member = removal.inConfiguration(requester);
+            boolean isJoining = MembershipRows.joining(host.tables()).stream()
+                    .anyMatch(joining -> joining.id().equals(requester));
+            MembershipRows.Removed removed = MembershipRows.removed(host.tables(), requester);
+            if (member || isJoining) {
                 return MembershipStatus.MEMBER.encode();
             }
             return removed == null
@@ -293,10 +297,10 @@ public final class MembershipRequestHandler {
     }
 
     /** Handles {@link #MOVED}. */
-    public CompletionStage<byte[]> moved(NodeId from, byte[] where) {
+    public CompletionStage<byte[]> moved(NodeId from, byte[] encodedMember) {
         Instant until = host.timers().now().plus(ADMISSION_TIMEOUT);
         MembershipRows.Joining row = FORMAT.read(
-                where,
+                encodedMember,
                 in -> new MembershipRows.Joining(
                         from,
                         in.readUTF(),

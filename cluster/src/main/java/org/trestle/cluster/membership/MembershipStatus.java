@@ -54,10 +54,10 @@ public record MembershipStatus(
 
     /** Returns the notice for the operator of a node that is no longer a member. */
     public String notice() {
-        String what = removed == null
+        String summary = removed == null
                 ? "the cluster does not know this node any more"
                 : "this node was removed from the cluster at " + removed + " (on node " + by + ")";
-        return what + ". It refuses connections. To rejoin, print a token on a member with \"xmpp cluster "
+        return summary + ". It refuses connections. To rejoin, print a token on a member with \"xmpp cluster "
                 + "invite\" and run \"xmpp cluster join <address> <token>\" here; to make it "
                 + "stand-alone, run \"xmpp cluster remove\".";
     }

@@ -21,7 +21,7 @@ public final class MembershipStatusQuery {
     }
 
     /** Returns the response of the first member that answers, or null if none does. */
-    public CompletionStage<@Nullable MembershipStatus> ask() {
+    public CompletionStage<@Nullable MembershipStatus> query() {
         List<AdmissionProtocol.Member> members = new ArrayList<>();
         try {
             members.addAll(MemberListFile.read(new MembershipDirectories(host.data()).current));
@@ -33,10 +33,10 @@ public final class MembershipStatusQuery {
                 CompletableFuture.failedFuture(new IOException("no member to ask"));
         for (AdmissionProtocol.Member member : members) {
             if (!member.id().equals(host.self())) {
-                answer = answer.exceptionallyCompose(failure -> client.ask(
+                answer = answer.exceptionallyCompose(failure -> client.call(
                                 member.cluster(),
                                 host.caFingerprint(),
-                                MembershipRequestHandler.STANDING,
+                                MembershipRequestHandler.STATUS_QUERY,
                                 binding -> request)
                         .thenApply(MembershipStatus::decode));
             }

@@ -16,10 +16,10 @@ public interface NonMemberClient {
      * @param request builds the request body from the channel binding, which is the SHA-256 of the member's
      *     certificate
      */
-    CompletionStage<byte[]> ask(
+    CompletionStage<byte[]> call(
             NodeAddress member, String caFingerprint, String subject, UnaryOperator<byte[]> request);
 
     /** Connects to {@code member} and sends a request. Both nodes must present a certificate from the trust bundle. */
-    CompletionStage<byte[]> askTrusted(
+    CompletionStage<byte[]> callWithTrustBundle(
             NodeAddress member, TlsCredential own, TrustBundle bundle, String subject, byte[] request);
 }

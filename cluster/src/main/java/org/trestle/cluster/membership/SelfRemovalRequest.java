@@ -27,11 +27,11 @@ final class SelfRemovalRequest {
                 CompletableFuture.failedFuture(new MembershipException("no member is known"));
         for (NodeId member : members) {
             response = response.exceptionallyCompose(
-                    failure -> host.ask(member, MembershipRequestHandler.REMOVE, new byte[0]));
+                    failure -> host.callMember(member, MembershipRequestHandler.REMOVE, new byte[0]));
         }
         return response.<Void>thenApply(answer -> null)
                 .exceptionallyCompose(failure -> statusQuery
-                        .ask()
+                        .query()
                         .thenCompose(standing -> standing != null && !standing.member()
                                 ? CompletableFuture.completedFuture(null)
                                 : CompletableFuture.<Void>failedFuture(Failures.cause(failure))));

@@ -59,19 +59,19 @@ final class TableExportFile {
                 }));
     }
 
-    boolean present() {
+    boolean exists() {
         return Files.exists(file);
     }
 
     void clear() throws IOException {
-        if (present()) {
+        if (exists()) {
             DurableFiles.delete(file);
         }
     }
 
     /** Commits the copied rows to {@code tables} in bounded batches. */
     CompletionStage<Void> restore(Tables tables) throws IOException {
-        if (!present()) {
+        if (!exists()) {
             return CompletableFuture.completedFuture(null);
         }
         DataInputStream in = FORMAT.open(new BufferedInputStream(Files.newInputStream(file), 1 << 16));
@@ -82,8 +82,8 @@ final class TableExportFile {
         return new RowReader(in).into(tables).whenComplete((done, failure) -> {
             try {
                 in.close();
-            } catch (IOException unimportant) {
-                LOG.debug("{} was not closed", file, unimportant);
+            } catch (IOException closeFailure) {
+                LOG.debug("{} was not closed", file, closeFailure);
             }
         });
     }

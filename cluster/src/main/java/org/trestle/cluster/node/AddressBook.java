@@ -28,13 +28,13 @@ final class AddressBook {
     private final NodeId self;
     private final ClusterState state;
     private final Tables tables;
-    private final Map<NodeId, AdmissionProtocol.Member> filed = new HashMap<>();
+    private final Map<NodeId, AdmissionProtocol.Member> fromFile = new HashMap<>();
 
-    AddressBook(NodeId self, ClusterState state, Tables tables, List<AdmissionProtocol.Member> filed) {
+    AddressBook(NodeId self, ClusterState state, Tables tables, List<AdmissionProtocol.Member> fromFile) {
         this.self = self;
         this.state = state;
         this.tables = tables;
-        filed.forEach(member -> this.filed.put(member.id(), member));
+        fromFile.forEach(member -> this.fromFile.put(member.id(), member));
     }
 
     /** Returns the node's name and addresses, or null if they are unknown. */
@@ -48,7 +48,7 @@ final class AddressBook {
         if (record != null) {
             return new AdmissionProtocol.Member(node, record.name(), record.cluster(), record.client());
         }
-        return filed.get(node);
+        return fromFile.get(node);
     }
 
     /**
@@ -62,7 +62,7 @@ final class AddressBook {
             votes |= member.voting() && member.id().equals(self);
         }
         if (!votes) {
-            ids.addAll(filed.keySet());
+            ids.addAll(fromFile.keySet());
         }
         MembershipRows.joining(tables).forEach(joining -> ids.add(joining.id()));
         List<AdmissionProtocol.Member> contacts = new ArrayList<>();
@@ -77,12 +77,12 @@ final class AddressBook {
 
     /** Converts the contacts to the transport's address book. */
     Map<NodeId, NodeAddress> addresses(List<AdmissionProtocol.Member> contacts) {
-        Map<NodeId, NodeAddress> book = new LinkedHashMap<>();
+        Map<NodeId, NodeAddress> addressesByNode = new LinkedHashMap<>();
         for (AdmissionProtocol.Member member : contacts) {
             if (!member.id().equals(self)) {
-                book.put(member.id(), member.cluster());
+                addressesByNode.put(member.id(), member.cluster());
             }
         }
-        return book;
+        return addressesByNode;
     }
 }

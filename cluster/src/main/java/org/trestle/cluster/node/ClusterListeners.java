@@ -46,8 +46,8 @@ final class ClusterListeners implements ClusterListener {
     }
 
     @Override
-    public void nodeDown(NodeId node, String name, long epoch, NodeDownReason why, Duration ago) {
+    public void nodeDown(NodeId node, String name, long epoch, NodeDownReason reason, Duration ago) {
         running.computeIfPresent(node, (same, run) -> run.epoch() == epoch ? null : run);
-        all.forEach(listener -> listener.nodeDown(node, name, epoch, why, ago));
+        all.forEach(listener -> listener.nodeDown(node, name, epoch, reason, ago));
     }
 }

@@ -51,19 +51,19 @@ public final class ClusterNode implements Cluster, Membership {
     /** The interval at which a node that is not serving checks whether it is still a member. */
     private static final Duration MEMBERSHIP_CHECK_INTERVAL = Duration.ofSeconds(2);
 
-    private final NodeComponents parts;
+    private final NodeComponents components;
     private final Tables declaredTables;
     private final NodeHost host;
     private final MembershipCommands commands;
     private final ExecutorService files;
     private volatile boolean closed;
 
-    private ClusterNode(NodeComponents parts, NodeHost host, ExecutorService files, CrashPoint crashes) {
-        this.parts = parts;
-        this.declaredTables = parts.tables().declaredOnly();
+    private ClusterNode(NodeComponents components, NodeHost host, ExecutorService files, CrashPoint crashes) {
+        this.components = components;
+        this.declaredTables = components.tables().declaredOnly();
         this.host = host;
         this.files = files;
-        this.commands = new MembershipCommands(host, parts.links().guests(), parts.trust(), crashes);
+        this.commands = new MembershipCommands(host, components.links().nonMemberClient(), components.trust(), crashes);
     }
 
     /**
@@ -106,7 +106,7 @@ public final class ClusterNode implements Cluster, Membership {
             return thread;
         });
         NodeHost host = new NodeHost(settings, loop, timers, engine, metrics, links, files, crashes);
-        ClusterNode node = new ClusterNode(host.parts(), host, files, crashes);
+        ClusterNode node = new ClusterNode(host.components(), host, files, crashes);
         CompletionStage<ClusterNode> opened = CompletableFuture.supplyAsync(() -> node.prepare(), files)
                 .thenCompose(host::start)
                 .thenCompose(open -> node.begin());
@@ -127,17 +127,17 @@ public final class ClusterNode implements Cluster, Membership {
 
     private LogEngine.Start prepare() {
         try {
-            return MembershipRecovery.prepare(parts.settings().data(), parts.timers(), host.random());
+            return MembershipRecovery.prepare(components.settings().data(), components.timers(), host.random());
         } catch (IOException unusable) {
             throw new java.io.UncheckedIOException(unusable);
         }
     }
 
     private CompletionStage<ClusterNode> begin() {
-        parts.serving().listen(serves -> {
+        components.serving().listen(serves -> {
             if (serves) {
-                parts.files().execute(this::replicateCa);
-                parts.files().execute(host::settled);
+                components.files().execute(this::replicateCa);
+                components.files().execute(host::settled);
             }
         });
         host.announceAddress();
@@ -146,8 +146,8 @@ public final class ClusterNode implements Cluster, Membership {
             LOG.warn("{}", failure.getMessage());
             return null;
         });
-        boolean alone = host.others().isEmpty();
-        if (!alone) {
+        boolean isOnlyMember = host.others().isEmpty();
+        if (!isOnlyMember) {
             return CompletableFuture.completedFuture(this);
         }
         return host.awaitServing(STANDALONE_START_TIMEOUT)
@@ -157,14 +157,15 @@ public final class ClusterNode implements Cluster, Membership {
 
     /** Stores the CA that this node created in the replicated state, so that it survives this node. */
     private void replicateCa() {
-        if (!parts.places().isBootstrapping()) {
+        if (!components.directories().isBootstrapping()) {
             return;
         }
         try {
-            byte[] authority = parts.places().bootstrapCa();
-            parts.tables()
+            byte[] caPem = components.directories().bootstrapCa();
+            components
+                    .tables()
                     .commit(Change.of()
-                            .put(MembershipRows.TABLE, MembershipRows.CA, authority, Change.ABSENT)
+                            .put(MembershipRows.TABLE, MembershipRows.CA, caPem, Change.ABSENT)
                             .build())
                     .whenCompleteAsync(
                             (outcome, failure) -> {
@@ -172,7 +173,7 @@ public final class ClusterNode implements Cluster, Membership {
                                     forgetFounder();
                                 }
                             },
-                            parts.files());
+                            components.files());
         } catch (IOException unreadable) {
             LOG.error("cannot read the cluster's CA: {}", unreadable.getMessage());
         }
@@ -180,14 +181,14 @@ public final class ClusterNode implements Cluster, Membership {
 
     private void forgetFounder() {
         try {
-            parts.places().finishBootstrap();
+            components.directories().finishBootstrap();
         } catch (IOException failure) {
             LOG.warn("cannot delete a file left from the first start: {}", failure.getMessage());
         }
     }
 
     private void scheduleMembershipCheck() {
-        parts.timers().after(MEMBERSHIP_CHECK_INTERVAL, () -> {
+        components.timers().after(MEMBERSHIP_CHECK_INTERVAL, () -> {
             if (closed) {
                 return;
             }
@@ -205,17 +206,17 @@ public final class ClusterNode implements Cluster, Membership {
 
     @Override
     public StandbyAssignment standbys() {
-        return parts.standbys();
+        return components.standbys();
     }
 
     @Override
     public int level() {
-        return parts.state().level();
+        return components.state().level();
     }
 
     @Override
     public StateFingerprint fingerprint() {
-        return parts.state().fingerprint();
+        return components.state().fingerprint();
     }
 
     @Override
@@ -230,12 +231,12 @@ public final class ClusterNode implements Cluster, Membership {
 
     @Override
     public NodeBus bus() {
-        return parts.bus();
+        return components.bus();
     }
 
     @Override
     public NodeRpc rpc() {
-        return parts.rpc();
+        return components.rpc();
     }
 
     @Override
@@ -245,12 +246,12 @@ public final class ClusterNode implements Cluster, Membership {
 
     @Override
     public Subscription observe(ClusterListener listener) {
-        return parts.listeners().add(listener);
+        return components.listeners().add(listener);
     }
 
     @Override
     public boolean serving() {
-        return parts.serving().serving();
+        return components.serving().serving();
     }
 
     @Override
@@ -265,7 +266,7 @@ public final class ClusterNode implements Cluster, Membership {
 
     @Override
     public Subscription onServing(Consumer<Boolean> listener) {
-        return parts.serving().listen(listener);
+        return components.serving().listen(listener);
     }
 
     @Override
@@ -321,7 +322,7 @@ public final class ClusterNode implements Cluster, Membership {
     public CompletionStage<Void> close() {
         closed = true;
         return host.stop().whenComplete((done, failure) -> {
-            parts.links().close();
+            components.links().close();
             files.shutdown();
         });
     }

@@ -45,7 +45,7 @@ record IsolatedTransport(NodeId self, EventExecutor loop) implements PeerTranspo
     public void onMessage(String subject, BiConsumer<NodeId, ByteBuf> handler) {}
 
     @Override
-    public void addresses(Map<NodeId, NodeAddress> book) {}
+    public void addresses(Map<NodeId, NodeAddress> addressBook) {}
 
     @Override
     public long lastHeard(NodeId node) {

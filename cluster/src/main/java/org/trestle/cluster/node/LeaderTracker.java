@@ -18,12 +18,12 @@ final class LeaderTracker {
     private final NodeId self;
     private final BooleanSupplier wasPaused;
     private final Consumer<Election> listener;
-    private volatile Seen seen = new Seen(null, 0, 0, null);
+    private volatile ObservedLeader seen = new ObservedLeader(null, 0, 0, null);
 
     /** While there is no leader, the last time at which the previous one was known to lead; otherwise 0. */
-    private long left;
+    private long lastLedNanos;
 
-    private record Seen(
+    private record ObservedLeader(
             @Nullable NodeId leader,
             long term,
             long nanos,
@@ -39,29 +39,29 @@ final class LeaderTracker {
 
     /** @param sinceHeard returns the time since the last contact with a member, or null */
     void update(LogStatus status, Function<NodeId, @Nullable Duration> sinceHeard) {
-        Seen before = seen;
+        ObservedLeader before = seen;
         NodeId leader = status.leader();
         NodeId former = before.leader();
         boolean same = leader != null && leader.equals(former) && status.term() <= before.term();
         if (same) {
-            left = 0; // The leader is unchanged; it was only unknown for a moment.
+            lastLedNanos = 0; // The leader is unchanged; it was only unknown for a moment.
             return;
         }
-        if (former != null && left == 0) {
-            left = lastLed(former, status, sinceHeard);
+        if (former != null && lastLedNanos == 0) {
+            lastLedNanos = lastLed(former, status, sinceHeard);
         }
         if (leader == null) {
             return;
         }
         Instant now = timers.now();
         long nanos = timers.nanos();
-        seen = new Seen(leader, status.term(), nanos, now);
-        Duration gap = former == null ? null : Duration.ofNanos(Math.max(0, nanos - left));
-        left = 0;
+        seen = new ObservedLeader(leader, status.term(), nanos, now);
+        Duration gap = former == null ? null : Duration.ofNanos(Math.max(0, nanos - lastLedNanos));
+        lastLedNanos = 0;
         listener.accept(new Election(now, status.term(), leader, former, gap, stepDownReason(before, status)));
     }
 
-    private @Nullable StepDownReason stepDownReason(Seen before, LogStatus status) {
+    private @Nullable StepDownReason stepDownReason(ObservedLeader before, LogStatus status) {
         if (!self.equals(before.leader())) {
             return null;
         }
@@ -83,7 +83,7 @@ final class LeaderTracker {
 
     @Nullable
     Duration since() {
-        Seen last = seen;
+        ObservedLeader last = seen;
         return last.leader() == null ? null : Duration.ofNanos(Math.max(0, timers.nanos() - last.nanos()));
     }
 

@@ -47,11 +47,11 @@ final class LocalMember {
     /** Limits how long an unresponsive peer can delay this node's shutdown. */
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(1);
 
-    private final NodeComponents parts;
+    private final NodeComponents components;
     private final NodeIdentity identity;
     private final TransportFactory.Link link;
     private final ReplicatedLog log;
-    private final AddressBook book;
+    private final AddressBook addressBook;
     private final boolean joining;
     private final LogMemberView members;
     private final Liveness liveness;
@@ -67,63 +67,64 @@ final class LocalMember {
     private List<AdmissionProtocol.Member> known = List.of();
 
     private LocalMember(
-            NodeComponents parts,
+            NodeComponents components,
             NodeIdentity identity,
             TransportFactory.Link link,
             ReplicatedLog log,
-            AddressBook book,
+            AddressBook addressBook,
             boolean joining) {
-        this.parts = parts;
+        this.components = components;
         this.identity = identity;
         this.link = link;
         this.log = log;
-        this.book = book;
+        this.addressBook = addressBook;
         this.joining = joining;
-        ClusterSettings settings = parts.settings();
+        ClusterSettings settings = components.settings();
         PeerTransport transport = link.transport();
-        alarm = new StateAlarm(parts.state()::use);
-        members = new LogMemberView(identity.node(), log, parts.state());
+        alarm = new StateAlarm(components.state()::use);
+        members = new LogMemberView(identity.node(), log, components.state());
         MemberRecord record = new MemberRecord(identity.node(), settings.name(), settings.cluster(), settings.client());
         Lease lease = settings.lease().equals(Lease.LAN.lease()) ? Lease.LAN : Lease.of(settings.lease());
         long stateLimit = StateMemory.stateLimit(Runtime.getRuntime().maxMemory());
         announcer = new NodeAnnouncer(
-                parts.nodes(),
-                parts.tables(),
-                () -> parts.state().memberRowsChange(identity.node(), stateLimit),
-                parts.state()::level,
+                components.nodes(),
+                components.tables(),
+                () -> components.state().memberRowsChange(identity.node(), stateLimit),
+                components.state()::level,
                 record);
-        EventLoop control = parts.links().control();
+        EventLoop control = components.links().control();
         liveness = Liveness.start(
                 transport.control(),
                 log,
                 members,
                 announcer,
                 lease,
-                parts.timers().on(control),
+                components.timers().on(control),
                 control,
-                parts.loop());
-        leaders = new LeaderTracker(parts.timers(), identity.node(), liveness::wasPaused, parts.listeners()::elected);
+                components.loop());
+        leaders = new LeaderTracker(
+                components.timers(), identity.node(), liveness::wasPaused, components.listeners()::elected);
         bus = new TransportBus(
                 transport,
                 members,
                 () -> liveness.serving() ? liveness.epoch() : 0,
-                parts.state()::appliedIndex,
-                parts.timers(),
-                parts.metrics());
-        held = new HeldFrameStore(parts.places().current);
-        bus.resume(held, parts.files());
-        parts.bus().follow(bus);
-        parts.rpc().follow(transport);
-        subscriptions.add(liveness.onServing(parts.serving()::set));
+                components.state()::appliedIndex,
+                components.timers(),
+                components.metrics());
+        held = new HeldFrameStore(components.directories().current);
+        bus.resume(held, components.files());
+        components.bus().follow(bus);
+        components.rpc().follow(transport);
+        subscriptions.add(liveness.onServing(components.serving()::set));
         subscriptions.add(liveness.onServing(now -> bus.checkEpochs()));
         subscriptions.add(log.onChange(this::changed));
-        MemberEventReporter reporter =
-                new MemberEventReporter(identity.node(), settings.name(), parts.state(), liveness, parts.listeners());
+        MemberEventReporter reporter = new MemberEventReporter(
+                identity.node(), settings.name(), components.state(), liveness, components.listeners());
         DiskFullNotice.onReceived(transport, reporter::diskFull);
         subscriptions.add(liveness.onServing(reporter::serving));
-        subscriptions.add(parts.state().onNodes(reporter));
-        subscriptions.add(parts.tables().watch(MembershipRows.TABLE, (before, after) -> refresh()));
-        subscriptions.add(parts.state().onNodes(new NodeListener() {
+        subscriptions.add(components.state().onNodes(reporter));
+        subscriptions.add(components.tables().watch(MembershipRows.TABLE, (before, after) -> refresh()));
+        subscriptions.add(components.state().onNodes(new NodeListener() {
             @Override
             public void up(MemberRecord member, long epoch) {
                 refresh();
@@ -146,41 +147,45 @@ final class LocalMember {
 
     /** Opens the identity and the log in the node's current cluster directory. */
     static CompletionStage<LocalMember> open(
-            NodeComponents parts, MembershipRequestHandler requests, LogEngine.Start how) {
-        MembershipDirectories places = parts.places();
+            NodeComponents components, MembershipRequestHandler requests, LogEngine.Start startMode) {
+        MembershipDirectories directories = components.directories();
         NodeIdentity identity;
-        AddressBook book;
+        AddressBook addressBook;
         LogEngine.Start start;
         try {
-            identity = NodeIdentity.load(places.current);
-            book = new AddressBook(identity.node(), parts.state(), parts.tables(), MemberListFile.read(places.current));
-            if (how == LogEngine.Start.JOIN) {
-                start = how;
+            identity = NodeIdentity.load(directories.current);
+            addressBook = new AddressBook(
+                    identity.node(), components.state(), components.tables(), MemberListFile.read(directories.current));
+            if (startMode == LogEngine.Start.JOIN) {
+                start = startMode;
             } else {
-                start = places.isBootstrapping() ? LogEngine.Start.BOOTSTRAP : LogEngine.Start.RESUME;
+                start = directories.isBootstrapping() ? LogEngine.Start.BOOTSTRAP : LogEngine.Start.RESUME;
             }
         } catch (IOException unusable) {
             return CompletableFuture.failedFuture(unusable);
         }
-        return parts.links()
-                .listen(identity, parts.settings().bind(), new JoinDispatcher(requests, parts.trust()))
+        return components
+                .links()
+                .listen(identity, components.settings().bind(), new JoinDispatcher(requests, components.trust()))
                 .thenCompose(link -> {
                     PeerTransport transport = link.transport();
-                    transport.handle(MembershipRequestHandler.RELAY, (from, body) -> requests.relayed(body));
+                    transport.handle(
+                            MembershipRequestHandler.FORWARDED_ADMISSION, (from, body) -> requests.relayed(body));
                     transport.handle(MembershipRequestHandler.REMOVE, (from, body) -> requests.remove(from));
                     transport.handle(MembershipRequestHandler.MOVED, requests::moved);
-                    transport.addresses(book.addresses(book.contacts(NoLog.INSTANCE.status())));
-                    return parts.engine()
+                    transport.addresses(addressBook.addresses(addressBook.contacts(NoLog.INSTANCE.status())));
+                    return components
+                            .engine()
                             .open(
                                     identity.node(),
-                                    places.current.resolve("log"),
+                                    directories.current.resolve("log"),
                                     start,
                                     transport,
-                                    parts.state(),
-                                    parts.settings().tuning(),
-                                    parts.timers().on(parts.links().control()))
-                            .thenApply(log ->
-                                    new LocalMember(parts, identity, link, log, book, start == LogEngine.Start.JOIN))
+                                    components.state(),
+                                    components.settings().tuning(),
+                                    components.timers().on(components.links().control()))
+                            .thenApply(log -> new LocalMember(
+                                    components, identity, link, log, addressBook, start == LogEngine.Start.JOIN))
                             .exceptionallyCompose(failure -> link.close()
                                     .handle((closed, second) -> failure)
                                     .thenCompose(CompletableFuture::failedFuture));
@@ -202,7 +207,7 @@ final class LocalMember {
 
     private void refresh() {
         if (refreshing.compareAndSet(false, true)) {
-            parts.links().control().execute(this::refreshNow);
+            components.links().control().execute(this::refreshNow);
         }
     }
 
@@ -213,14 +218,14 @@ final class LocalMember {
     private void refreshNow() {
         refreshing.set(false);
         LogStatus status = log.status();
-        List<AdmissionProtocol.Member> contacts = book.contacts(status);
+        List<AdmissionProtocol.Member> contacts = addressBook.contacts(status);
         if (closed || contacts.equals(known)) {
             return;
         }
         known = contacts;
-        link.transport().addresses(book.addresses(contacts));
+        link.transport().addresses(addressBook.addresses(contacts));
         if (!contacts.isEmpty()) {
-            parts.files().execute(() -> file(contacts));
+            components.files().execute(() -> file(contacts));
         }
     }
 
@@ -229,7 +234,7 @@ final class LocalMember {
             return; // This node may have switched clusters, in which case the directory belongs to the new one.
         }
         try {
-            MemberListFile.write(parts.places().current, contacts);
+            MemberListFile.write(components.directories().current, contacts);
         } catch (IOException failure) {
             LOG.warn("cannot write the member list file; the previous list remains in use: {}", failure.getMessage());
         }
@@ -239,7 +244,7 @@ final class LocalMember {
         return identity.node();
     }
 
-    String authority() {
+    String caFingerprint() {
         return CertificateFingerprint.of(identity.authorities().get(0));
     }
 
@@ -264,7 +269,7 @@ final class LocalMember {
 
     /** Returns whether the other members may have an outdated name or address for this node. */
     boolean moved(AdmissionProtocol.Member now) {
-        AdmissionProtocol.@Nullable Member known = book.find(identity.node());
+        AdmissionProtocol.@Nullable Member known = addressBook.find(identity.node());
         return known != null && !known.equals(now);
     }
 
@@ -283,32 +288,32 @@ final class LocalMember {
         return leaders;
     }
 
-    AddressBook book() {
-        return book;
+    AddressBook addressBook() {
+        return addressBook;
     }
 
     /** Waits for frames in flight to be acknowledged, fences the node, and stops it. The state is empty afterwards. */
     CompletionStage<Void> close() {
         closed = true;
-        return bus.settled(DRAIN_TIMEOUT).thenComposeAsync(settled -> stop(), parts.loop());
+        return bus.settled(DRAIN_TIMEOUT).thenComposeAsync(settled -> stop(), components.loop());
     }
 
     private CompletionStage<Void> stop() {
         subscriptions.forEach(Subscription::close);
-        parts.loop().execute(() -> parts.serving().set(false));
+        components.loop().execute(() -> components.serving().set(false));
         liveness.close();
-        parts.rpc().follow(null);
+        components.rpc().follow(null);
         // Close the bus after the log, because stanzas that the closing log rejects are handed to the bus, which saves
         // them.
         return log.close()
-                .handle((closed, failure) -> bus.close(held, parts.files()))
+                .handle((closed, failure) -> bus.close(held, components.files()))
                 .thenCompose(stage -> stage)
                 .handle((kept, failure) -> {
-                    parts.bus().follow(null);
+                    components.bus().follow(null);
                     return link.close();
                 })
                 .thenCompose(stage -> stage)
-                .thenRun(() -> parts.state().reset());
+                .thenRun(() -> components.state().reset());
     }
 
     /** Dispatches the requests of joining nodes. */
@@ -319,7 +324,7 @@ final class LocalMember {
             return List.of(
                     AdmissionProtocol.SUBJECT,
                     TableDiffProtocol.SUBJECT,
-                    MembershipRequestHandler.STANDING,
+                    MembershipRequestHandler.STATUS_QUERY,
                     MembershipRequestHandler.CLUSTERED);
         }
 
@@ -331,10 +336,10 @@ final class LocalMember {
         @Override
         public CompletionStage<byte[]> answer(String subject, byte[] body, byte[] binding, boolean trusted) {
             return switch (subject) {
-                case AdmissionProtocol.SUBJECT -> requests.hello(body, binding, trusted);
+                case AdmissionProtocol.SUBJECT -> requests.handleAdmission(body, binding, trusted);
                 case TableDiffProtocol.SUBJECT -> requests.compare(body, binding, trusted);
                 case MembershipRequestHandler.CLUSTERED -> requests.clustered(trusted);
-                default -> requests.standing(body);
+                default -> requests.handleStatusQuery(body);
             };
         }
     }

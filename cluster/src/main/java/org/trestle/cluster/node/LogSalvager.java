@@ -20,33 +20,34 @@ import org.trestle.cluster.membership.MembershipDirectories;
  * still alive are unaffected.
  */
 final class LogSalvager {
-    private final NodeComponents parts;
+    private final NodeComponents components;
     private final NodeId self;
     private volatile @Nullable ReplicatedLog log;
 
-    LogSalvager(NodeComponents parts, NodeId self) {
-        this.parts = parts;
+    LogSalvager(NodeComponents components, NodeId self) {
+        this.components = components;
         this.self = self;
     }
 
     /** Must run on the file executor. */
     CompletionStage<Void> read() {
-        MembershipDirectories places = parts.places();
+        MembershipDirectories directories = components.directories();
         try {
-            Files.createDirectories(places.copy);
-            copy(places.current.resolve("log"), places.copy);
+            Files.createDirectories(directories.copy);
+            copy(directories.current.resolve("log"), directories.copy);
         } catch (IOException failure) {
             return CompletableFuture.failedFuture(failure);
         }
-        return parts.engine()
+        return components
+                .engine()
                 .open(
                         self,
-                        places.copy,
+                        directories.copy,
                         LogEngine.Start.ALONE,
-                        new IsolatedTransport(self, parts.loop()),
-                        parts.state(),
-                        parts.settings().tuning(),
-                        parts.timers())
+                        new IsolatedTransport(self, components.loop()),
+                        components.state(),
+                        components.settings().tuning(),
+                        components.timers())
                 .thenCompose(opened -> {
                     log = opened;
                     return opened.barrier();
@@ -68,6 +69,6 @@ final class LogSalvager {
     CompletionStage<Void> close() {
         ReplicatedLog reading = log;
         CompletionStage<Void> closed = reading == null ? CompletableFuture.completedFuture(null) : reading.close();
-        return closed.thenRun(() -> parts.state().reset());
+        return closed.thenRun(() -> components.state().reset());
     }
 }

@@ -50,7 +50,7 @@ final class NettyTransportFactory implements TransportFactory {
                     subject,
                     (guest, body) -> reception.answer(subject, body, guest.binding(), guest.certificate() != null));
         }
-        transport.guests(new Invited(reception));
+        transport.joinAdmission(new Invited(reception));
         return transport
                 .start(new NodeAddress(bind.getHostString(), bind.getPort()))
                 .thenApply(started -> new Link() {
@@ -72,16 +72,17 @@ final class NettyTransportFactory implements TransportFactory {
     }
 
     @Override
-    public NonMemberClient guests() {
+    public NonMemberClient nonMemberClient() {
         return new NonMemberClient() {
             @Override
-            public CompletionStage<byte[]> ask(
-                    NodeAddress member, String authority, String subject, UnaryOperator<byte[]> request) {
-                return client.request(member, new JoinTrust.Invited(authority), subject, request, JOIN_REQUEST_TIMEOUT);
+            public CompletionStage<byte[]> call(
+                    NodeAddress member, String caFingerprint, String subject, UnaryOperator<byte[]> request) {
+                return client.request(
+                        member, new JoinTrust.Invited(caFingerprint), subject, request, JOIN_REQUEST_TIMEOUT);
             }
 
             @Override
-            public CompletionStage<byte[]> askTrusted(
+            public CompletionStage<byte[]> callWithTrustBundle(
                     NodeAddress member, TlsCredential own, TrustBundle bundle, String subject, byte[] request) {
                 JoinTrust trust = new JoinTrust.Trusted(own, bundle::contains);
                 return client.request(member, trust, subject, binding -> request, JOIN_REQUEST_TIMEOUT);

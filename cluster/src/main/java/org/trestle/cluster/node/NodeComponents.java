@@ -20,7 +20,7 @@ import org.trestle.cluster.time.Timers;
  */
 record NodeComponents(
         ClusterSettings settings,
-        MembershipDirectories places,
+        MembershipDirectories directories,
         LogEngine engine,
         TransportFactory links,
         Timers timers,

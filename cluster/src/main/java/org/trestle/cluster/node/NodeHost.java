@@ -51,12 +51,12 @@ import org.trestle.cluster.transport.TlsCredential;
 final class NodeHost implements MembershipHost {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
 
-    private final NodeComponents parts;
+    private final NodeComponents components;
     private final MembershipRequestHandler requests;
     private final Directory directory;
     private final SecureRandom random = new SecureRandom();
     private volatile Supplier<@Nullable TlsCredential> services = () -> null;
-    private volatile @Nullable LocalMember present;
+    private volatile @Nullable LocalMember currentMember;
     private volatile @Nullable NodeId last;
     private volatile @Nullable String notice;
     private volatile @Nullable LogSalvager salvage;
@@ -71,11 +71,11 @@ final class NodeHost implements MembershipHost {
             Executor files,
             CrashPoint crashes) {
         ClusterState state = new ClusterState(Runtime.getRuntime().maxMemory());
-        StateTables tables = new StateTables(state, this::log, this::everywhere);
+        StateTables tables = new StateTables(state, this::log, this::awaitAppliedOnMembers);
         metrics.gauge("cluster.state.bytes", state, now -> now.use().bytes());
         metrics.gauge("cluster.state.limit", state, now -> now.use().limit());
         requests = new MembershipRequestHandler(this, crashes);
-        parts = new NodeComponents(
+        components = new NodeComponents(
                 settings,
                 new MembershipDirectories(settings.data()),
                 engine,
@@ -93,11 +93,11 @@ final class NodeHost implements MembershipHost {
                 new DelegatingRpc(),
                 new ServingState(loop),
                 new ClusterListeners());
-        StateMeters.register(state, metrics, parts.serving()::serving);
+        StateMeters.register(state, metrics, components.serving()::serving);
         directory = new StateDirectory(state, this::log, this::self, new ApplyBarrier() {
             @Override
             public CompletionStage<Void> awaitAppliedEverywhere(long index) {
-                return NodeHost.this.everywhere(index);
+                return NodeHost.this.awaitAppliedOnMembers(index);
             }
 
             @Override
@@ -107,8 +107,8 @@ final class NodeHost implements MembershipHost {
         });
     }
 
-    NodeComponents parts() {
-        return parts;
+    NodeComponents components() {
+        return components;
     }
 
     Directory directory() {
@@ -116,7 +116,7 @@ final class NodeHost implements MembershipHost {
     }
 
     private @Nullable TlsCredential credential() {
-        LocalMember now = present;
+        LocalMember now = currentMember;
         return now == null ? null : now.credential();
     }
 
@@ -125,16 +125,16 @@ final class NodeHost implements MembershipHost {
     }
 
     boolean hasValidLease() {
-        LocalMember now = present;
+        LocalMember now = currentMember;
         return now != null && now.liveness().serving();
     }
 
-    private CompletionStage<Void> everywhere(long index) {
+    private CompletionStage<Void> awaitAppliedOnMembers(long index) {
         return whileMember(now -> now.liveness().awaitAppliedEverywhere(index));
     }
 
     private CompletionStage<Void> whileMember(Function<LocalMember, CompletionStage<Void>> task) {
-        LocalMember now = present;
+        LocalMember now = currentMember;
         return now == null
                 ? CompletableFuture.failedFuture(
                         new ClusterUnavailableException("this node is joining or leaving a cluster"))
@@ -143,12 +143,12 @@ final class NodeHost implements MembershipHost {
 
     @Override
     public Path data() {
-        return parts.settings().data();
+        return components.settings().data();
     }
 
     @Override
     public NodeId self() {
-        LocalMember now = present;
+        LocalMember now = currentMember;
         NodeId known = now == null ? last : now.self();
         if (known == null) {
             throw new IllegalStateException("the node is not open yet");
@@ -158,49 +158,49 @@ final class NodeHost implements MembershipHost {
 
     @Override
     public String caFingerprint() {
-        LocalMember now = present;
-        return now == null ? "" : now.authority();
+        LocalMember now = currentMember;
+        return now == null ? "" : now.caFingerprint();
     }
 
     @Override
     public String name() {
-        return parts.settings().name();
+        return components.settings().name();
     }
 
     @Override
     public NodeAddress cluster() {
-        return parts.settings().cluster();
+        return components.settings().cluster();
     }
 
     @Override
     public NodeAddress client() {
-        return parts.settings().client();
+        return components.settings().client();
     }
 
     @Override
     public ClusterStatus status() {
-        return StatusView.of(parts, present, self(), notice);
+        return StatusView.of(components, currentMember, self(), notice);
     }
 
     @Override
     public Tables tables() {
-        return parts.tables();
+        return components.tables();
     }
 
     @Override
     public Set<String> tableNames() {
-        return parts.state().tableNames();
+        return components.state().tableNames();
     }
 
     @Override
     public ReplicatedLog log() {
-        LocalMember now = present;
+        LocalMember now = currentMember;
         return now == null ? NoLog.INSTANCE : now.log();
     }
 
     @Override
     public Timers timers() {
-        return parts.timers();
+        return components.timers();
     }
 
     @Override
@@ -210,12 +210,12 @@ final class NodeHost implements MembershipHost {
 
     @Override
     public Executor files() {
-        return parts.files();
+        return components.files();
     }
 
     @Override
-    public CompletionStage<byte[]> ask(NodeId member, String subject, byte[] body) {
-        LocalMember now = present;
+    public CompletionStage<byte[]> callMember(NodeId member, String subject, byte[] body) {
+        LocalMember now = currentMember;
         return now == null
                 ? CompletableFuture.failedFuture(
                         new ClusterUnavailableException("this node is joining or leaving a cluster"))
@@ -224,18 +224,19 @@ final class NodeHost implements MembershipHost {
 
     @Override
     public CompletionStage<Void> forget(NodeId node) {
-        return parts.nodes().gone(node).thenAccept(result -> {});
+        return components.nodes().gone(node).thenAccept(result -> {});
     }
 
     @Override
     public CompletionStage<Void> awaitServing(Duration timeout) {
         CompletableFuture<Void> serves = new CompletableFuture<>();
-        Subscription listening = parts.serving().listen(now -> {
+        Subscription listening = components.serving().listen(now -> {
             if (now) {
                 serves.complete(null);
             }
         });
-        Timers.Timer timer = parts.timers()
+        Timers.Timer timer = components
+                .timers()
                 .after(
                         timeout,
                         () -> serves.completeExceptionally(
@@ -250,11 +251,11 @@ final class NodeHost implements MembershipHost {
     public CompletionStage<Void> recoverFromLocalLog() {
         return stop().thenComposeAsync(
                         stopped -> {
-                            LogSalvager reading = new LogSalvager(parts, self());
+                            LogSalvager reading = new LogSalvager(components, self());
                             salvage = reading;
                             return reading.read();
                         },
-                        parts.files());
+                        components.files());
     }
 
     @Override
@@ -264,21 +265,21 @@ final class NodeHost implements MembershipHost {
         if (reading != null) {
             return reading.close();
         }
-        LocalMember now = present;
+        LocalMember now = currentMember;
         if (now == null) {
             return CompletableFuture.completedFuture(null);
         }
         last = now.self();
-        present = null;
+        currentMember = null;
         return now.close();
     }
 
     @Override
-    public CompletionStage<Void> start(LogEngine.Start how) {
-        if (present != null) {
+    public CompletionStage<Void> start(LogEngine.Start startMode) {
+        if (currentMember != null) {
             return CompletableFuture.completedFuture(null);
         }
-        return LocalMember.open(parts, requests, how).thenAccept(opened -> present = opened);
+        return LocalMember.open(components, requests, startMode).thenAccept(opened -> currentMember = opened);
     }
 
     @Override
@@ -296,16 +297,16 @@ final class NodeHost implements MembershipHost {
      * Sends this node's new address to the other members if theirs is outdated. Completes even if none is reachable.
      */
     CompletionStage<Void> announceAddress() {
-        LocalMember now = present;
-        AdmissionProtocol.Member me = new AdmissionProtocol.Member(self(), name(), cluster(), client());
-        if (now == null || !now.moved(me)) {
+        LocalMember now = currentMember;
+        AdmissionProtocol.Member ownRecord = new AdmissionProtocol.Member(self(), name(), cluster(), client());
+        if (now == null || !now.moved(ownRecord)) {
             return CompletableFuture.completedFuture(null);
         }
         CompletionStage<byte[]> sent =
                 CompletableFuture.failedFuture(new ClusterUnavailableException("no other member to notify"));
         for (NodeId other : others()) {
-            sent = sent.exceptionallyCompose(
-                    failure -> ask(other, MembershipRequestHandler.MOVED, MembershipRequestHandler.moved(me)));
+            sent = sent.exceptionallyCompose(failure ->
+                    callMember(other, MembershipRequestHandler.MOVED, MembershipRequestHandler.moved(ownRecord)));
         }
         return sent.handle((heard, failure) -> null);
     }

@@ -24,10 +24,10 @@ final class ServingState {
     }
 
     /** Updates the state and notifies the listeners. Must be called on the listeners' event loop. */
-    void set(boolean may) {
-        if (may != serving) {
-            serving = may;
-            List.copyOf(listeners).forEach(listener -> listener.accept(may));
+    void set(boolean nowServing) {
+        if (nowServing != serving) {
+            serving = nowServing;
+            List.copyOf(listeners).forEach(listener -> listener.accept(nowServing));
         }
     }
 

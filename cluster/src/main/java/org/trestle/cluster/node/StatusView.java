@@ -29,35 +29,36 @@ final class StatusView {
 
     private StatusView() {}
 
-    static ClusterStatus of(NodeComponents parts, @Nullable LocalMember present, NodeId self, @Nullable String notice) {
-        if (present == null) {
-            Peer alone = self(parts, self, false);
+    static ClusterStatus of(
+            NodeComponents components, @Nullable LocalMember localMember, NodeId self, @Nullable String notice) {
+        if (localMember == null) {
+            Peer ownPeer = self(components, self, false);
             return new ClusterStatus(
-                    self, false, NodeRole.JOINING, 0, null, null, null, 0, List.of(alone), notice, null);
+                    self, false, NodeRole.JOINING, 0, null, null, null, 0, List.of(ownPeer), notice, null);
         }
-        LogStatus log = present.log().status();
-        List<Peer> peers = peers(parts, present, log, self);
-        boolean clustered = MembershipRows.clustered(parts.tables()) || peers.size() > 1;
+        LogStatus log = localMember.log().status();
+        List<Peer> peers = peers(components, localMember, log, self);
+        boolean clustered = MembershipRows.clustered(components.tables()) || peers.size() > 1;
         return new ClusterStatus(
                 self,
                 clustered,
-                role(parts, present, log, self),
+                role(components, localMember, log, self),
                 log.term(),
                 log.leader(),
-                present.leaders().since(),
-                present.leaders().at(),
+                localMember.leaders().since(),
+                localMember.leaders().at(),
                 log.commitIndex(),
                 peers,
-                notice != null || present.problem().isEmpty() ? notice : present.problem(),
-                parts.state().use());
+                notice != null || localMember.problem().isEmpty() ? notice : localMember.problem(),
+                components.state().use());
     }
 
-    private static NodeRole role(NodeComponents parts, LocalMember present, LogStatus log, NodeId self) {
+    private static NodeRole role(NodeComponents components, LocalMember localMember, LogStatus log, NodeId self) {
         boolean votes = log.members().stream().anyMatch(member -> member.id().equals(self) && member.voting());
-        if (present.joining() && !votes) {
+        if (localMember.joining() && !votes) {
             return NodeRole.JOINING;
         }
-        if (!parts.serving().serving()) {
+        if (!components.serving().serving()) {
             return NodeRole.NO_QUORUM;
         }
         if (log.leading()) {
@@ -66,35 +67,36 @@ final class StatusView {
         return log.leader() == null ? NodeRole.CANDIDATE : NodeRole.FOLLOWER;
     }
 
-    private static List<Peer> peers(NodeComponents parts, LocalMember present, LogStatus log, NodeId self) {
+    private static List<Peer> peers(NodeComponents components, LocalMember localMember, LogStatus log, NodeId self) {
         Map<NodeId, Boolean> votes = new LinkedHashMap<>();
         log.members().forEach(member -> votes.put(member.id(), member.voting()));
         if (!votes.getOrDefault(self, false)) {
             // This node is joining or leaving, so list the contacts that it was given.
-            present.book().contacts(log).forEach(contact -> votes.putIfAbsent(contact.id(), true));
+            localMember.addressBook().contacts(log).forEach(contact -> votes.putIfAbsent(contact.id(), true));
             votes.putIfAbsent(self, false);
         }
         List<Peer> peers = new ArrayList<>();
-        votes.forEach((id, voting) -> peers.add(id.equals(self) ? self(parts, id, voting) : peer(present, id, voting)));
+        votes.forEach((id, voting) ->
+                peers.add(id.equals(self) ? self(components, id, voting) : peer(localMember, id, voting)));
         peers.sort(BY_ADDRESS);
         return peers;
     }
 
-    private static Peer self(NodeComponents parts, NodeId self, boolean voting) {
-        ClusterSettings settings = parts.settings();
+    private static Peer self(NodeComponents components, NodeId self, boolean voting) {
+        ClusterSettings settings = components.settings();
         return new Peer(self, settings.name(), settings.cluster(), settings.client(), voting, true, Duration.ZERO);
     }
 
-    private static Peer peer(LocalMember present, NodeId id, boolean voting) {
-        AdmissionProtocol.@Nullable Member member = present.book().find(id);
-        Liveness liveness = present.liveness();
+    private static Peer peer(LocalMember localMember, NodeId id, boolean voting) {
+        AdmissionProtocol.@Nullable Member member = localMember.addressBook().find(id);
+        Liveness liveness = localMember.liveness();
         boolean up = liveness.up(id);
-        Duration heard = liveness.sinceHeard(id);
+        Duration sinceContact = liveness.sinceHeard(id);
         if (member == null) {
-            NodeAddress nowhere = new NodeAddress("unknown", 1);
-            return new Peer(id, "unknown", nowhere, nowhere, voting, up, heard);
+            NodeAddress unknownAddress = new NodeAddress("unknown", 1);
+            return new Peer(id, "unknown", unknownAddress, unknownAddress, voting, up, sinceContact);
         }
-        return new Peer(id, member.name(), member.cluster(), member.client(), voting, up, heard);
+        return new Peer(id, member.name(), member.cluster(), member.client(), voting, up, sinceContact);
     }
 
     /** Returns a sort key that orders IPv4 addresses numerically, followed by all other hosts alphabetically. */

@@ -44,7 +44,7 @@ interface TransportFactory extends AutoCloseable {
     CompletionStage<Link> listen(TransportIdentity identity, InetSocketAddress bind, JoinHandler reception);
 
     /** Returns the client with which this node sends requests while it is joining. */
-    NonMemberClient guests();
+    NonMemberClient nonMemberClient();
 
     /** The event loop of the control plane, which must not run client work. */
     EventLoop control();

@@ -41,9 +41,9 @@ public final class ClusterCa {
 
     /** Parses the output of {@link #encode}. Fails if the key does not match the certificate. */
     public static ClusterCa decode(byte[] pem) throws IOException {
-        String what = "the cluster's CA";
-        PrivateKey key = Pem.ecKey(Pem.text(pem), what);
-        X509Certificate certificate = Pem.certificates(Pem.text(pem), what).get(0);
+        String subject = "the cluster's CA";
+        PrivateKey key = Pem.ecKey(Pem.text(pem), subject);
+        X509Certificate certificate = Pem.certificates(Pem.text(pem), subject).get(0);
         if (!CertificateProfile.keyMatches(key, certificate)) {
             throw new IOException("the key and the certificate of the cluster's CA do not belong together");
         }
@@ -86,11 +86,11 @@ public final class ClusterCa {
 
     private static PublicKey verifiedKey(byte[] request) throws IOException {
         PublicKey requestedKey;
-        boolean proven;
+        boolean signatureValid;
         try {
             JcaPKCS10CertificationRequest decoded = new JcaPKCS10CertificationRequest(request);
             requestedKey = decoded.getPublicKey();
-            proven = decoded.isSignatureValid(new JcaContentVerifierProviderBuilder().build(requestedKey));
+            signatureValid = decoded.isSignatureValid(new JcaContentVerifierProviderBuilder().build(requestedKey));
         } catch (IOException // the decoder also throws several kinds of unchecked exceptions for malformed input
                 | OperatorCreationException
                 | PKCSException
@@ -102,7 +102,7 @@ public final class ClusterCa {
             throw new IOException(
                     "the certificate request has a key of kind " + requestedKey.getAlgorithm() + ", not EC");
         }
-        if (!proven) {
+        if (!signatureValid) {
             throw new IOException("the certificate request is not signed with its own key");
         }
         return requestedKey;

@@ -45,12 +45,12 @@ public final class InviteToken {
 
     /** Parses a token and ignores surrounding white space. The exception's message is meant for the operator. */
     public static InviteToken parse(String text) {
-        String word = text.strip().toLowerCase(Locale.ROOT);
-        if (!word.startsWith(PREFIX)) {
+        String normalized = text.strip().toLowerCase(Locale.ROOT);
+        if (!normalized.startsWith(PREFIX)) {
             throw new IllegalArgumentException("this is not an invitation: it does not begin with \"" + PREFIX
                     + "\"; print one on a member with \"xmpp cluster invite\"");
         }
-        byte[] bytes = Base32.decode(word.substring(PREFIX.length()));
+        byte[] bytes = Base32.decode(normalized.substring(PREFIX.length()));
         if (bytes == null) {
             throw damaged("it contains an invalid character or is truncated");
         }
@@ -71,8 +71,8 @@ public final class InviteToken {
                 HexFormat.of().formatHex(take(body, FINGERPRINT_BYTES)));
     }
 
-    private static IllegalArgumentException damaged(String how) {
-        return new IllegalArgumentException("the token is damaged: " + how + REMEDY);
+    private static IllegalArgumentException damaged(String detail) {
+        return new IllegalArgumentException("the token is damaged: " + detail + REMEDY);
     }
 
     private static byte[] take(ByteBuffer from, int length) {
@@ -111,9 +111,9 @@ public final class InviteToken {
                 .put(secret)
                 .put(HexFormat.of().parseHex(caFingerprint))
                 .array();
-        byte[] whole = Arrays.copyOf(body, BODY_BYTES + CHECK_BYTES);
-        System.arraycopy(checksum(body), 0, whole, BODY_BYTES, CHECK_BYTES);
-        return PREFIX + Base32.encode(whole);
+        byte[] withChecksum = Arrays.copyOf(body, BODY_BYTES + CHECK_BYTES);
+        System.arraycopy(checksum(body), 0, withChecksum, BODY_BYTES, CHECK_BYTES);
+        return PREFIX + Base32.encode(withChecksum);
     }
 
     /** Returns the record that the cluster stores for this token. */

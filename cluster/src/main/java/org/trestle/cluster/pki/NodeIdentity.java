@@ -22,7 +22,7 @@ public final class NodeIdentity implements TransportIdentity {
     private static final String ID = "node.id";
     private static final String KEY = "node.key";
     private static final String CERTIFICATE = "node.crt";
-    private static final String AUTHORITIES = "ca.crt";
+    private static final String CA_FILE = "ca.crt";
     private static final String REMEDY = "restore it from a backup of this node, or move the directory away and run"
             + " \"xmpp cluster join\" again, which gives the node a new identity";
 
@@ -59,7 +59,7 @@ public final class NodeIdentity implements TransportIdentity {
     /**
      * Returns whether {@code directory} contains a complete identity. This relies on {@link #save} writing the ID last.
      */
-    public static boolean present(Path directory) {
+    public static boolean exists(Path directory) {
         return Files.exists(directory.resolve(ID));
     }
 
@@ -70,7 +70,7 @@ public final class NodeIdentity implements TransportIdentity {
         Path idFile = directory.resolve(ID);
         Path keyFile = directory.resolve(KEY);
         Path certificateFile = directory.resolve(CERTIFICATE);
-        Path authoritiesFile = directory.resolve(AUTHORITIES);
+        Path authoritiesFile = directory.resolve(CA_FILE);
         NodeId node = nodeId(idFile);
         PrivateKey key = Pem.ecKey(KeyFiles.read(keyFile, REMEDY), keyFile.toString());
         X509Certificate certificate = Pem.certificates(
@@ -107,14 +107,14 @@ public final class NodeIdentity implements TransportIdentity {
             DurableFiles.delete(directory.resolve(ID));
             KeyFiles.write(directory.resolve(KEY), Pem.encode(Pem.object(key)));
         }
-        KeyFiles.write(directory.resolve(AUTHORITIES), authoritiesPem());
+        KeyFiles.write(directory.resolve(CA_FILE), authoritiesPem());
         KeyFiles.write(directory.resolve(CERTIFICATE), Pem.encode(Pem.object(certificate)));
         KeyFiles.write(directory.resolve(ID), node.value() + "\n");
     }
 
     private boolean keepsKeyOf(Path directory) {
         try {
-            return present(directory)
+            return exists(directory)
                     && nodeId(directory.resolve(ID)).equals(node)
                     && Pem.ecKey(KeyFiles.read(directory.resolve(KEY), REMEDY), KEY)
                             .equals(key);
@@ -136,8 +136,8 @@ public final class NodeIdentity implements TransportIdentity {
             if (!node.equals(named)) {
                 return certificateName + " is the certificate of node " + named + ", but " + idName + " says " + node;
             }
-        } catch (CertificateException nameless) {
-            return certificateName + " is not the certificate of a node: " + nameless.getMessage();
+        } catch (CertificateException noNodeName) {
+            return certificateName + " is not the certificate of a node: " + noNodeName.getMessage();
         }
         if (authorities.stream().noneMatch(authority -> CertificateProfile.issued(authority, certificate))) {
             return certificateName + " was not issued by " + authorityName;

@@ -50,57 +50,57 @@ final class Pem {
         return new PemObject(PRIVATE_KEY, key.getEncoded());
     }
 
-    /** Returns all blocks of {@code text} in order. {@code what} identifies the text in error messages. */
-    static List<PemObject> decode(String text, String what) throws IOException {
+    /** Returns all blocks of {@code text} in order. {@code source} identifies the text in error messages. */
+    static List<PemObject> decode(String text, String source) throws IOException {
         List<PemObject> objects = new ArrayList<>();
         try (PemReader reader = new PemReader(new StringReader(text))) {
             for (PemObject next = reader.readPemObject(); next != null; next = reader.readPemObject()) {
                 objects.add(next);
             }
         } catch (IOException | RuntimeException malformed) {
-            throw new IOException(what + " is not readable as PEM: " + malformed.getMessage(), malformed);
+            throw new IOException(source + " is not readable as PEM: " + malformed.getMessage(), malformed);
         }
         return objects;
     }
 
-    static byte[] one(String text, String type, String what) throws IOException {
-        for (PemObject object : decode(text, what)) {
+    static byte[] one(String text, String type, String source) throws IOException {
+        for (PemObject object : decode(text, source)) {
             if (object.getType().equals(type)) {
                 return object.getContent();
             }
         }
-        throw new IOException(what + " has no \"BEGIN " + type + "\" block");
+        throw new IOException(source + " has no \"BEGIN " + type + "\" block");
     }
 
-    static List<X509Certificate> certificates(String text, String what) throws IOException {
+    static List<X509Certificate> certificates(String text, String source) throws IOException {
         List<X509Certificate> found = new ArrayList<>();
-        for (PemObject object : decode(text, what)) {
+        for (PemObject object : decode(text, source)) {
             if (object.getType().equals(CERTIFICATE)) {
-                found.add(certificate(object.getContent(), what));
+                found.add(certificate(object.getContent(), source));
             }
         }
         if (found.isEmpty()) {
-            throw new IOException(what + " has no \"BEGIN " + CERTIFICATE + "\" block");
+            throw new IOException(source + " has no \"BEGIN " + CERTIFICATE + "\" block");
         }
         return found;
     }
 
-    static X509Certificate certificate(byte[] der, String what) throws IOException {
+    static X509Certificate certificate(byte[] der, String source) throws IOException {
         try {
             return (X509Certificate)
                     CertificateFactory.getInstance("X.509").generateCertificate(new ByteArrayInputStream(der));
         } catch (CertificateException malformed) {
             throw new IOException(
-                    what + " holds a certificate that cannot be read: " + malformed.getMessage(), malformed);
+                    source + " holds a certificate that cannot be read: " + malformed.getMessage(), malformed);
         }
     }
 
-    static PrivateKey ecKey(String text, String what) throws IOException {
-        byte[] der = one(text, PRIVATE_KEY, what);
+    static PrivateKey ecKey(String text, String source) throws IOException {
+        byte[] der = one(text, PRIVATE_KEY, source);
         try {
             return KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(der));
         } catch (GeneralSecurityException malformed) {
-            throw new IOException(what + " holds a key that cannot be read: " + malformed.getMessage(), malformed);
+            throw new IOException(source + " holds a key that cannot be read: " + malformed.getMessage(), malformed);
         }
     }
 

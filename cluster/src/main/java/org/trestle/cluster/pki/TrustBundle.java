@@ -28,23 +28,23 @@ public final class TrustBundle {
 
     /** Parses PEM text. A private key in it is an error; other blocks that are not certificates are skipped. */
     public static TrustBundle parse(String pem) throws IOException {
-        String what = "the trust bundle";
+        String source = "the trust bundle";
         if (pem.length() > KeyFiles.MAX_FILE_BYTES) {
-            throw new IOException(what + " is longer than " + KeyFiles.MAX_FILE_BYTES + " bytes");
+            throw new IOException(source + " is longer than " + KeyFiles.MAX_FILE_BYTES + " bytes");
         }
-        for (PemObject object : Pem.decode(pem, what)) {
+        for (PemObject object : Pem.decode(pem, source)) {
             if (object.getType().endsWith(Pem.PRIVATE_KEY)) {
                 throw new IOException(
-                        what + " holds a private key, which must not be shared: put only the certificates of the "
+                        source + " holds a private key, which must not be shared: put only the certificates of the "
                                 + "nodes into it");
             }
         }
         Map<String, X509Certificate> found = new LinkedHashMap<>();
-        for (X509Certificate certificate : Pem.certificates(pem, what)) {
+        for (X509Certificate certificate : Pem.certificates(pem, source)) {
             found.putIfAbsent(CertificateFingerprint.of(certificate), certificate);
         }
         if (found.size() > MAX_CERTIFICATES) {
-            throw new IOException(what + " holds " + found.size() + " certificates; the limit is " + MAX_CERTIFICATES
+            throw new IOException(source + " holds " + found.size() + " certificates; the limit is " + MAX_CERTIFICATES
                     + ": put only the certificates of the nodes into it, not CA certificates");
         }
         return new TrustBundle(found);

@@ -36,13 +36,13 @@ final class AppendHandler {
             SyncMark synced,
             LogReaders readers) {}
 
-    AppendHandler(Dependencies parts, Timers timers) {
-        this.raft = parts.raft();
-        this.guards = parts.guards();
-        this.clock = parts.clock();
-        this.leaderHeard = parts.leaderHeard();
-        this.synced = parts.synced();
-        this.readers = parts.readers();
+    AppendHandler(Dependencies dependencies, Timers timers) {
+        this.raft = dependencies.raft();
+        this.guards = dependencies.guards();
+        this.clock = dependencies.clock();
+        this.leaderHeard = dependencies.leaderHeard();
+        this.synced = dependencies.synced();
+        this.readers = dependencies.readers();
         this.timers = timers;
     }
 
@@ -75,9 +75,9 @@ final class AppendHandler {
     }
 
     private void mayTruncate(AppendRequest request) {
-        long kept = request.prevLogTerm() == 0 ? 0 : request.prevLogIndex();
-        if (kept < synced.mark()) {
-            mark(kept);
+        long lastKeptIndex = request.prevLogTerm() == 0 ? 0 : request.prevLogIndex();
+        if (lastKeptIndex < synced.mark()) {
+            mark(lastKeptIndex);
         }
     }
 

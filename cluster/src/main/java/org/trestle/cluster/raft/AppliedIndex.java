@@ -21,13 +21,13 @@ final class AppliedIndex {
     }
 
     /**
-     * Runs {@code task} once the entry at {@code wanted} is applied: immediately if it already is, otherwise on the
+     * Runs {@code task} once the entry at {@code targetIndex} is applied: immediately if it already is, otherwise on the
      * apply thread.
      */
-    void await(long wanted, Runnable task) {
+    void await(long targetIndex, Runnable task) {
         synchronized (lock) {
-            if (index < wanted) {
-                waiters.add(new Waiter(wanted, task));
+            if (index < targetIndex) {
+                waiters.add(new Waiter(targetIndex, task));
                 return;
             }
         }

@@ -35,9 +35,9 @@ final class ApplyThrottle extends RaftServiceManager {
     private long targetIndex;
     private long enqueuedIndex;
 
-    private ApplyThrottle(RaftContext raft, ThreadContext machine, ThreadContextFactory sessions)
+    private ApplyThrottle(RaftContext raft, ThreadContext applyThread, ThreadContextFactory sessions)
             throws ReflectiveOperationException {
-        super(raft, machine, sessions);
+        super(raft, applyThread, sessions);
         this.raft = raft;
         enqueued = field(RaftServiceManager.class, "lastEnqueued");
         enqueuedIndex = enqueued.getLong(this);
@@ -45,17 +45,17 @@ final class ApplyThrottle extends RaftServiceManager {
 
     /** Replaces the service manager that Atomix created, which has not done anything yet and stays idle. */
     static void set(RaftContext raft, ThreadContextFactory sessions) throws ReflectiveOperationException {
-        Field place = field(RaftContext.class, "stateMachine");
-        Object idle = place.get(raft);
+        Field managerField = field(RaftContext.class, "stateMachine");
+        Object idle = managerField.get(raft);
         Field reader = field(RaftServiceManager.class, "reader");
         ((RaftLogReader) reader.get(idle)).close();
         reader.set(idle, null); // Dropping the reader releases its buffer.
         // The replaced manager still checks every ten seconds whether to take a snapshot. A future that never completes
         // makes it assume that one is already in progress.
         field(RaftServiceManager.class, "compactFuture").set(idle, new CompletableFuture<Void>());
-        ThreadContext machine =
+        ThreadContext applyThread =
                 (ThreadContext) field(RaftContext.class, "stateContext").get(raft);
-        place.set(raft, new ApplyThrottle(raft, machine, sessions));
+        managerField.set(raft, new ApplyThrottle(raft, applyThread, sessions));
     }
 
     private static Field field(Class<?> type, String name) throws NoSuchFieldException {

@@ -53,13 +53,13 @@ public final class AtomixEngine implements LogEngine {
             Path directory,
             Start start,
             PeerTransport transport,
-            StateMachine machine,
+            StateMachine stateMachine,
             LogTuning tuning,
             Timers timers) {
         try {
             LogDirectory opened = LogDirectory.open(directory, self, start, options.entryBytes());
-            AtomixLog log =
-                    new AtomixLog(new AtomixLog.Settings(self, opened, transport, machine, tuning, timers, options));
+            AtomixLog log = new AtomixLog(
+                    new AtomixLog.Settings(self, opened, transport, stateMachine, tuning, timers, options));
             return log.start(start).thenApply(done -> log);
         } catch (LogException unusable) {
             return CompletableFuture.failedFuture(unusable);

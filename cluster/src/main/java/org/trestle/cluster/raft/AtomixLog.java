@@ -43,7 +43,7 @@ final class AtomixLog implements ReplicatedLog {
     private static final int RESERVED_SEGMENTS = 8;
     private static final int STEP_DOWN_ELECTIONS = 4;
 
-    private final Settings setting;
+    private final Settings settings;
     private final Timers timers;
     private final MemberId self;
     private final Set<Consumer<LogStatus>> listeners = new CopyOnWriteArraySet<>();
@@ -54,16 +54,16 @@ final class AtomixLog implements ReplicatedLog {
     private final RaftLink link;
     private final RaftContext raft;
     private final LogReaders readers;
-    private final RoleMaintenance upkeep;
+    private final RoleMaintenance maintenance;
     private final AppendHandler appends;
     private final LeadershipAvoidance avoidance;
-    private final LeadershipTransfer handOver;
+    private final LeadershipTransfer leadershipTransfer;
     private final PreVotePolicy preVotes;
     private final RaftHandler handler;
     private final DiskSpaceGuard space;
     private final CommitNotifier commitNotifier;
     private final LogView view;
-    private final CommandBatcher pump;
+    private final CommandBatcher batcher;
     private final LeaderSession session;
     private final MembershipChange membership;
     private final Subscription refusals;
@@ -76,23 +76,23 @@ final class AtomixLog implements ReplicatedLog {
             NodeId self,
             LogDirectory directory,
             PeerTransport transport,
-            StateMachine machine,
+            StateMachine stateMachine,
             LogTuning tuning,
             Timers timers,
             AtomixEngine.Options options) {}
 
-    AtomixLog(Settings setting) throws LogException {
-        this.setting = setting;
-        this.timers = setting.timers();
-        this.self = MemberIds.member(setting.self());
-        AtomixEngine.Options options = setting.options();
-        Path path = setting.directory().path();
-        PeerTransport control = setting.transport().control();
-        backoff = new ElectionBackoff(setting.tuning());
+    AtomixLog(Settings settings) throws LogException {
+        this.settings = settings;
+        this.timers = settings.timers();
+        this.self = MemberIds.member(settings.self());
+        AtomixEngine.Options options = settings.options();
+        Path path = settings.directory().path();
+        PeerTransport control = settings.transport().control();
+        backoff = new ElectionBackoff(settings.tuning());
         clock = new QuorumClock();
-        replica = new ReplicatedMachine(setting.machine(), applied, options.halt(), this::changed);
-        Predicate<MemberId> abandoned = member -> setting.transport().hasExited(MemberIds.node(member));
-        LeaderLossDetector loss = new LeaderLossDetector(timers, clock, this::elect, abandoned, setting.tuning());
+        replica = new ReplicatedMachine(settings.stateMachine(), applied, options.halt(), this::changed);
+        Predicate<MemberId> abandoned = member -> settings.transport().hasExited(MemberIds.node(member));
+        LeaderLossDetector loss = new LeaderLossDetector(timers, clock, this::elect, abandoned, settings.tuning());
         link = new RaftLink(control, timers, backoff, clock, loss);
         LongSupplier usable = options.usableSpace();
         space = new DiskSpaceGuard(
@@ -104,13 +104,14 @@ final class AtomixLog implements ReplicatedLog {
                         control,
                         status().members().stream().map(LogStatus.Member::id).toList(),
                         () -> options.halt().halt(why)));
-        MachineType type = new MachineType(replica);
-        avoidance = new LeadershipAvoidance(setting.tuning().election());
-        raft = RaftContextFactory.context(setting, self, new RaftProtocolAdapter(this::send), type, this::committed);
+        StateMachineType type = new StateMachineType(replica);
+        avoidance = new LeadershipAvoidance(settings.tuning().election());
+        raft = RaftContextFactory.context(settings, self, new RaftProtocolAdapter(this::send), type, this::committed);
         commitNotifier = new CommitNotifier(raft, control, timers);
-        LightweightHeartbeats quiet = new LightweightHeartbeats(
-                raft, control, timers, link, clock, setting.tuning(), setting.machine()::isIdle);
-        upkeep = RoleMaintenance.of(raft, clock, timers, quiet, setting.tuning().heartbeatInterval());
+        LightweightHeartbeats lightweightHeartbeats = new LightweightHeartbeats(
+                raft, control, timers, link, clock, settings.tuning(), settings.stateMachine()::isIdle);
+        maintenance = RoleMaintenance.of(
+                raft, clock, timers, lightweightHeartbeats, settings.tuning().heartbeatInterval());
         RaftSafetyGuards guards = new RaftSafetyGuards(raft);
         readers = new LogReaders(raft);
         appends = new AppendHandler(
@@ -119,48 +120,48 @@ final class AtomixLog implements ReplicatedLog {
                         guards,
                         clock,
                         () -> leaderHeard(loss),
-                        setting.directory().synced(),
+                        settings.directory().synced(),
                         readers),
                 timers);
-        handOver = new LeadershipTransfer(raft, link, clock, timers, avoidance);
-        preVotes = new PreVotePolicy(raft, guards, clock, timers, abandoned, setting.tuning());
+        leadershipTransfer = new LeadershipTransfer(raft, link, clock, timers, avoidance);
+        preVotes = new PreVotePolicy(raft, guards, clock, timers, abandoned, settings.tuning());
         handler = new RaftHandler(
                 raft,
                 new RaftHandler.Dependencies(
                         appends,
                         preVotes,
-                        handOver,
-                        upkeep.heartbeats(),
+                        leadershipTransfer,
+                        maintenance.heartbeats(),
                         clock,
                         replica,
                         space,
                         options.halt(),
                         timers));
-        view = new LogView(raft, handler, clock, replica, link, handOver, timers);
+        view = new LogView(raft, handler, clock, replica, link, leadershipTransfer, timers);
         link.attach(raft, handler::serve);
         loss.attach(raft);
         // A timeout completes the futures of clients' commands. Their callbacks must run on a client event loop, not on
         // a control thread.
-        Timers commandTimers = setting.transport().loop() instanceof EventLoop loop ? timers.on(loop) : timers;
-        pump = new CommandBatcher(
-                MemberIds.number(setting.self()),
-                setting.tuning(),
+        Timers commandTimers = settings.transport().loop() instanceof EventLoop loop ? timers.on(loop) : timers;
+        batcher = new CommandBatcher(
+                MemberIds.number(settings.self()),
+                settings.tuning(),
                 commandTimers,
                 raft.getThreadContext(),
                 raft.getServiceManager().executor(),
                 applied);
         session = new LeaderSession(raft, link, appends, type, options.session(), timers, this::begin);
         membership = new MembershipChange(raft, link, timers);
-        refusals = setting.transport().onRefused(loss::onRefused);
+        refusals = settings.transport().onRefused(loss::onRefused);
         raft.addRoleChangeListener(this::roleChanged);
         raft.addLeaderElectionListener(this::leaderFound);
-        setting.transport().handle(RaftLink.SUBJECT, this::receive);
+        settings.transport().handle(RaftLink.SUBJECT, this::receive);
         commitNotifier.receive(this::advance);
-        quiet.receive((term, commit, age, rest) -> {
+        lightweightHeartbeats.receive((term, commit, age, rest) -> {
             clock.heardLeader(timers.nanos(), age);
             clock.leaderAnnouncedDelay(timers.nanos(), rest);
             loss.leaderHeard();
-            upkeep.election().onHeartbeat();
+            maintenance.election().onHeartbeat();
             if (commit > raft.getCommitIndex()) {
                 advance(term, commit);
             }
@@ -172,7 +173,7 @@ final class AtomixLog implements ReplicatedLog {
         if (clock.idleDelay() > 0) {
             // Atomix has just restarted its own election timer, which does not allow for the longer heartbeat interval
             // of an idle cluster, so that timer must be replaced again.
-            upkeep.election().onHeartbeat();
+            maintenance.election().onHeartbeat();
         }
     }
 
@@ -196,7 +197,7 @@ final class AtomixLog implements ReplicatedLog {
     CompletableFuture<Void> start(Start start) {
         CompletableFuture<Void> started = new CompletableFuture<>();
         raft.getThreadContext().execute(() -> {
-            Configuration newest = setting.directory().found().configuration();
+            Configuration newest = settings.directory().found().configuration();
             if (newest != null) {
                 raft.getCluster().configure(newest);
             }
@@ -237,7 +238,7 @@ final class AtomixLog implements ReplicatedLog {
         raft.getCluster().getMembers().stream()
                 .map(RaftMember::memberId)
                 .filter(member -> !member.equals(self))
-                .forEach(member -> link.request(member, RaftHandler.HELLO));
+                .forEach(member -> link.request(member, RaftHandler.MEMBER_STARTED));
     }
 
     private CompletionStage<byte[]> receive(NodeId from, byte[] body) {
@@ -260,7 +261,7 @@ final class AtomixLog implements ReplicatedLog {
         if (!avoidance.isOn()) {
             preVotes.beginCandidacy();
         }
-        upkeep.election().fire();
+        maintenance.election().fire();
     }
 
     /** Notifies the followers of a new commit index. Atomix commits nothing before this object is fully constructed. */
@@ -275,7 +276,7 @@ final class AtomixLog implements ReplicatedLog {
     }
 
     private void begin(long first) {
-        pump.begin(session, first);
+        batcher.begin(session, first);
     }
 
     private void roleChanged(RaftServer.Role role) {
@@ -322,14 +323,14 @@ final class AtomixLog implements ReplicatedLog {
     }
 
     private Duration checkInterval() {
-        long rare = clock.idleDelay() > 0 ? 2 : 1;
+        long intervalFactor = clock.idleDelay() > 0 ? 2 : 1;
         if (settledReported) {
-            return setting.tuning().election().multipliedBy(rare);
+            return settings.tuning().election().multipliedBy(intervalFactor);
         }
         boolean follows = raft.getRole() == RaftServer.Role.FOLLOWER && raft.getLeader() != null;
         return follows
-                ? setting.tuning().election().multipliedBy(3 * rare)
-                : setting.tuning().heartbeatInterval();
+                ? settings.tuning().election().multipliedBy(3 * intervalFactor)
+                : settings.tuning().heartbeatInterval();
     }
 
     /** Exposes Atomix for tests. */
@@ -339,7 +340,7 @@ final class AtomixLog implements ReplicatedLog {
 
     /** Returns whether this node leads a cluster of one and therefore sends no heartbeats. For tests. */
     boolean leadsAlone() {
-        return upkeep.heartbeats().leadsAlone();
+        return maintenance.heartbeats().leadsAlone();
     }
 
     /**
@@ -350,7 +351,7 @@ final class AtomixLog implements ReplicatedLog {
         space.check();
         long silence = timers.nanos() - status().lastQuorumContact();
         backoff.update(raft, timers.nanos(), silence - 2 * clock.idleDelay());
-        upkeep.run();
+        maintenance.run();
         appends.markCommitted();
         if (link.retired() && raft.getRole() != RaftServer.Role.INACTIVE) {
             LOG.info("this node was removed from the cluster: node={}", self.id());
@@ -365,7 +366,7 @@ final class AtomixLog implements ReplicatedLog {
             changed();
         }
         if (settledReported && raft.getCluster().getMembers().size() > 1 && avoidance.shouldTransfer(timers.nanos())) {
-            handOver.begin();
+            leadershipTransfer.begin();
         }
         if (silence
                 > raft.getElectionTimeout().multipliedBy(STEP_DOWN_ELECTIONS).toNanos()) {
@@ -384,22 +385,22 @@ final class AtomixLog implements ReplicatedLog {
 
     @Override
     public CompletionStage<byte[]> submit(byte[] command) {
-        return pump.submit(Batch.Kind.COMMANDS, command);
+        return batcher.submit(Batch.Kind.COMMANDS, command);
     }
 
     @Override
     public CompletionStage<byte[]> submitUrgent(byte[] command) {
-        return pump.submitUrgent(command);
+        return batcher.submitUrgent(command);
     }
 
     @Override
     public void batch(Runnable submitting) {
-        pump.batch(submitting);
+        batcher.batch(submitting);
     }
 
     @Override
     public CompletionStage<Long> barrier() {
-        return pump.submit(Batch.Kind.BARRIER, new byte[0]).thenApply(CommandBatcher::position);
+        return batcher.submit(Batch.Kind.BARRIER, new byte[0]).thenApply(CommandBatcher::position);
     }
 
     @Override
@@ -427,11 +428,11 @@ final class AtomixLog implements ReplicatedLog {
         byte[] id = java.nio.ByteBuffer.allocate(8)
                 .putLong(MemberIds.number(member))
                 .array();
-        return pump.submit(Batch.Kind.RETIRE, id).thenCompose(retired -> membership.remove(member));
+        return batcher.submit(Batch.Kind.RETIRE, id).thenCompose(retired -> membership.remove(member));
     }
 
     Path directory() {
-        return setting.directory().path();
+        return settings.directory().path();
     }
 
     /** Returns the number of log readers that Atomix has open, which must stay bounded. */
@@ -446,14 +447,14 @@ final class AtomixLog implements ReplicatedLog {
 
     @Override
     public CompletionStage<Void> transferLeadership() {
-        return handOver.begin();
+        return leadershipTransfer.begin();
     }
 
     @Override
     public CompletionStage<Void> avoidLeadership(boolean on) {
         avoidance.set(on);
         return on && raft.getCluster().getMembers().size() > 1
-                ? handOver.begin()
+                ? leadershipTransfer.begin()
                 : CompletableFuture.completedFuture(null);
     }
 
@@ -469,7 +470,7 @@ final class AtomixLog implements ReplicatedLog {
         link.close();
         raft.getThreadContext().execute(() -> {
             session.close();
-            pump.close();
+            batcher.close();
             raft.transition(RaftServer.Role.INACTIVE);
             raft.getLogWriter().flush();
             appends.markCommitted();
@@ -483,7 +484,7 @@ final class AtomixLog implements ReplicatedLog {
     void finish(CompletableFuture<Void> done) {
         raft.close();
         try {
-            setting.directory().close();
+            settings.directory().close();
             done.complete(null);
         } catch (IOException failure) {
             done.completeExceptionally(failure);

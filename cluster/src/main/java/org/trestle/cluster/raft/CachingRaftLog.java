@@ -25,7 +25,7 @@ final class CachingRaftLog extends RaftLog {
     private final Field current;
     private final RecentEntries recent = new RecentEntries();
     private final Writer writer;
-    private final IdleSegmentRoller quiet;
+    private final IdleSegmentRoller segmentRoller;
     private final LogFlusher flushes;
 
     private CachingRaftLog(RaftContext raft, SegmentedJournal<RaftLogEntry> journal, ProcessHalter halt)
@@ -34,7 +34,7 @@ final class CachingRaftLog extends RaftLog {
         this.raft = raft;
         this.journal = journal;
         this.writer = new Writer();
-        this.quiet = new IdleSegmentRoller(journal);
+        this.segmentRoller = new IdleSegmentRoller(journal);
         this.flushes = new LogFlusher(journal, halt);
         current = field(SegmentedJournalReader.class, "currentReader");
     }
@@ -109,7 +109,7 @@ final class CachingRaftLog extends RaftLog {
         @Override
         @SuppressWarnings("unchecked") // The cache only reads the entry.
         public <T extends RaftLogEntry> Indexed<T> append(T entry) {
-            quiet.before(entry);
+            segmentRoller.before(entry);
             flushes.written();
             Indexed<T> written = super.append(entry);
             recent.add((Indexed<RaftLogEntry>) written);

@@ -13,8 +13,8 @@ final class CommandResultCodec {
         return outcome;
     }
 
-    static byte[] failed(String why) {
-        byte[] outcome = done(why.getBytes(StandardCharsets.UTF_8));
+    static byte[] failed(String reason) {
+        byte[] outcome = done(reason.getBytes(StandardCharsets.UTF_8));
         outcome[0] = 1;
         return outcome;
     }

@@ -118,8 +118,9 @@ final class ElectionTimer {
 
     /** Waits until the leader has been silent for {@code timeoutNanos} nanoseconds. */
     private void await(FollowerRole role, long timeoutNanos) {
-        long left = Math.max(0, timeoutNanos - clock.leaderSilence(timers.nanos()));
-        Scheduled next = raft.getThreadContext().schedule(Duration.ofNanos(left), () -> onTimeout(role, timeoutNanos));
+        long remainingNanos = Math.max(0, timeoutNanos - clock.leaderSilence(timers.nanos()));
+        Scheduled next =
+                raft.getThreadContext().schedule(Duration.ofNanos(remainingNanos), () -> onTimeout(role, timeoutNanos));
         own = next;
         run(role, next);
     }

@@ -17,20 +17,20 @@ import org.trestle.cluster.time.Timers;
  */
 final class HeartbeatScheduler {
     private final RaftContext raft;
-    private final LightweightHeartbeats quiet;
+    private final LightweightHeartbeats lightweightHeartbeats;
     private final Timers timers;
     private final Duration interval;
     private final Method cancel;
     private final Field appender;
     private final Method append;
     private volatile @Nullable LeaderRole leader;
-    private volatile boolean alone;
+    private volatile boolean onlyMember;
 
     /** @param interval the heartbeat interval while there are no entries to replicate */
-    HeartbeatScheduler(RaftContext raft, LightweightHeartbeats quiet, Timers timers, Duration interval)
+    HeartbeatScheduler(RaftContext raft, LightweightHeartbeats lightweightHeartbeats, Timers timers, Duration interval)
             throws ReflectiveOperationException {
         this.raft = raft;
-        this.quiet = quiet;
+        this.lightweightHeartbeats = lightweightHeartbeats;
         this.timers = timers;
         this.interval = interval;
         cancel = LeaderRole.class.getDeclaredMethod("cancelAppendTimer");
@@ -43,29 +43,29 @@ final class HeartbeatScheduler {
 
     /** Starts the heartbeats if this node has become leader. Call periodically on the Raft thread. */
     void ensureRunning() {
-        alone = raft.getCluster().getRemoteMemberStates().isEmpty();
+        onlyMember = raft.getCluster().getRemoteMemberStates().isEmpty();
         if (!(raft.getRaftRole() instanceof LeaderRole role)) {
             leader = null;
         } else if (leader != role) {
             call(cancel, role); // Cancel Atomix's own heartbeat timer.
-            quiet.lead();
+            lightweightHeartbeats.lead();
             leader = role;
-            beat(role);
+            sendHeartbeats(role);
         }
     }
 
     /** Runs on the timer thread. The Raft thread is involved only if a member needs a full Atomix heartbeat. */
-    private void beat(LeaderRole role) {
+    private void sendHeartbeats(LeaderRole role) {
         if (leader != role || raft.getRaftRole() != role) {
             return;
         }
-        long longer = quiet.round();
+        long idleDelayNanos = lightweightHeartbeats.round();
         for (RaftMemberContext member : raft.getCluster().getRemoteMemberStates()) {
-            if (!quiet.send(member)) {
+            if (!lightweightHeartbeats.send(member)) {
                 raft.getThreadContext().execute(() -> append(role, member));
             }
         }
-        timers.after(interval.plusNanos(longer), () -> beat(role));
+        timers.after(interval.plusNanos(idleDelayNanos), () -> sendHeartbeats(role));
     }
 
     /**
@@ -91,7 +91,7 @@ final class HeartbeatScheduler {
 
     /** Returns whether this node leads a cluster of one. For tests. */
     boolean leadsAlone() {
-        return leader != null && alone;
+        return leader != null && onlyMember;
     }
 
     private static void call(Method method, LeaderRole role) {

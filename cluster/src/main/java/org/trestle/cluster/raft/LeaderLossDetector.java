@@ -106,9 +106,9 @@ final class LeaderLossDetector {
      */
     private void elect(RaftContext raft, MemberId node, long term, int checks) {
         RaftMember leader = raft.getLeader();
-        boolean still =
+        boolean sameLeader =
                 raft.getTerm() == term && leader != null && leader.memberId().equals(node);
-        if (!still || raft.getRole() != RaftServer.Role.FOLLOWER) {
+        if (!sameLeader || raft.getRole() != RaftServer.Role.FOLLOWER) {
             return;
         }
         long wait = abandoned.test(node) ? 0 : silence.toNanos() - clock.leaderSilence(timers.nanos());
@@ -125,11 +125,11 @@ final class LeaderLossDetector {
         timers.after(delay, () -> raft.getThreadContext().execute(task));
     }
 
-    private static int turn(RaftContext raft, MemberId gone) {
+    private static int turn(RaftContext raft, MemberId lostLeader) {
         List<MemberId> voters = raft.getCluster().getMembers().stream()
                 .filter(member -> member.getType() == RaftMember.Type.ACTIVE)
                 .map(RaftMember::memberId)
-                .filter(id -> !id.equals(gone))
+                .filter(id -> !id.equals(lostLeader))
                 .sorted((a, b) -> a.id().compareTo(b.id()))
                 .toList();
         return Math.max(0, voters.indexOf(raft.getCluster().getMember().memberId()));

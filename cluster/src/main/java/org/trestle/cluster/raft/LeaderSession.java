@@ -42,7 +42,7 @@ final class LeaderSession {
     private final RaftLink link;
     private final AppendHandler appends;
     private final Timers timers;
-    private final MachineType type;
+    private final StateMachineType type;
     private final Duration timeout;
     private final LongConsumer firstOpened;
     private long session;
@@ -67,7 +67,7 @@ final class LeaderSession {
             RaftContext raft,
             RaftLink link,
             AppendHandler appends,
-            MachineType type,
+            StateMachineType type,
             Duration timeout,
             Timers timers,
             LongConsumer firstOpened) {
@@ -131,9 +131,9 @@ final class LeaderSession {
     private void open(long number, MemberId leader) {
         OpenSessionRequest request = OpenSessionRequest.builder()
                 .withMemberId(raft.getCluster().getMember().memberId())
-                .withServiceName(MachineType.SERVICE)
+                .withServiceName(StateMachineType.SERVICE)
                 .withServiceType(type)
-                .withServiceConfig(MachineType.emptyConfig())
+                .withServiceConfig(StateMachineType.emptyConfig())
                 .withReadConsistency(ReadConsistency.SEQUENTIAL)
                 .withMinTimeout(timeout.toMillis())
                 .withMaxTimeout(timeout.toMillis())

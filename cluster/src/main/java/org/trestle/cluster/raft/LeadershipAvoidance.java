@@ -26,8 +26,8 @@ final class LeadershipAvoidance {
         this.abstainNanos = election.multipliedBy(4).toNanos();
     }
 
-    void set(boolean aside) {
-        on = aside;
+    void set(boolean avoid) {
+        on = avoid;
     }
 
     boolean isOn() {

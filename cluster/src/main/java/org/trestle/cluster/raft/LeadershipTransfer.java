@@ -24,9 +24,9 @@ final class LeadershipTransfer {
     /** Message from the leader to the other voters: they may grant votes now. */
     static final String RELEASE = "release";
     /** Message from the leader to its successor: start an election now. */
-    static final String STAND = "stand";
+    static final String START_ELECTION = "stand";
     /** Response of a successor that declines because it is draining. */
-    static final String ASIDE = "aside";
+    static final String DECLINED = "aside";
 
     private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransfer.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
@@ -133,8 +133,8 @@ final class LeadershipTransfer {
             return;
         }
         LOG.info("handing leadership over to node={}", voters.get(next).id());
-        link.request(voters.get(next), STAND).whenComplete((answer, failure) -> {
-            if (failure == null && !ASIDE.equals(answer.message())) {
+        link.request(voters.get(next), START_ELECTION).whenComplete((answer, failure) -> {
+            if (failure == null && !DECLINED.equals(answer.message())) {
                 done.complete(null);
             } else {
                 askSuccessor(voters, next + 1, done);
@@ -154,7 +154,7 @@ final class LeadershipTransfer {
         if (isLeader(from, term) && raft.getRole() == RaftServer.Role.FOLLOWER) {
             clock.giveUpLeader();
             if (avoidance.isOn()) {
-                return ASIDE;
+                return DECLINED;
             }
             raft.setLeader(null);
             raft.transition(RaftServer.Role.CANDIDATE);

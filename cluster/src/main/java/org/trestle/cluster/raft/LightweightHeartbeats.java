@@ -24,7 +24,7 @@ import org.trestle.cluster.transport.PeerTransport;
  * keep Atomix's bookkeeping current.
  */
 final class LightweightHeartbeats {
-    private static final String BEAT = "beat";
+    private static final String HEARTBEAT = "beat";
     static final String ANSWER = "beating";
     /** Every this many rounds, each member gets a full Atomix heartbeat. */
     private static final int FULL_HEARTBEAT_EVERY = 30;
@@ -65,7 +65,7 @@ final class LightweightHeartbeats {
      */
     private long next;
 
-    private int beats;
+    private int rounds;
 
     /** Handles a heartbeat on a follower. Called on an event loop. */
     @FunctionalInterface
@@ -96,8 +96,8 @@ final class LightweightHeartbeats {
         this.idle = idle;
     }
 
-    void receive(HeartbeatListener heard) {
-        transport.onMessage(BEAT, (from, body) -> {
+    void receive(HeartbeatListener listener) {
+        transport.onMessage(HEARTBEAT, (from, body) -> {
             if (body.readableBytes() < 4 * Long.BYTES) {
                 return;
             }
@@ -106,7 +106,7 @@ final class LightweightHeartbeats {
             long age = body.readLong();
             long sent = body.readLong();
             if (follows(from, term)) {
-                heard.leader(term, commit, age, body.isReadable() ? body.readLong() : 0);
+                listener.leader(term, commit, age, body.isReadable() ? body.readLong() : 0);
                 transport.send(
                         from, ANSWER, message(3).writeLong(term).writeLong(sent).writeLong(SUPPORTS_IDLE_DELAY));
             }
@@ -153,15 +153,15 @@ final class LightweightHeartbeats {
      * @return the extra delay before the next round, in nanoseconds
      */
     long round() {
-        beats++;
+        rounds++;
         before = next;
         long now = timers.nanos();
-        boolean still = idle.getAsBoolean()
+        boolean idleAndHealthy = idle.getAsBoolean()
                 && raft.getCluster().getRemoteMemberStates().stream()
                         .allMatch(member -> idleCapable.contains(node(member))
                                 && member.getFailureCount() == 0
                                 && !overdue(answers.get(node(member)), now));
-        if (!still) {
+        if (!idleAndHealthy) {
             lastActive = now;
         }
         next = now - lastActive >= stableNanos ? idleDelayNanos : 0;
@@ -183,7 +183,7 @@ final class LightweightHeartbeats {
         long now = timers.nanos();
         transport.send(
                 node,
-                BEAT,
+                HEARTBEAT,
                 message(5)
                         .writeLong(raft.getTerm())
                         .writeLong(raft.getCommitIndex())
@@ -191,7 +191,7 @@ final class LightweightHeartbeats {
                         .writeLong(now)
                         .writeLong(next));
         Long answered = answers.get(node);
-        if (answered == null || overdue(answered, now) || beats % FULL_HEARTBEAT_EVERY == 0 || isBehind(member)) {
+        if (answered == null || overdue(answered, now) || rounds % FULL_HEARTBEAT_EVERY == 0 || isBehind(member)) {
             return false;
         }
         // Atomix steps down if it records no responses for a while.

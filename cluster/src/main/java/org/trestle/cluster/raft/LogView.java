@@ -20,7 +20,7 @@ record LogView(
         QuorumClock clock,
         ReplicatedMachine replica,
         RaftLink link,
-        LeadershipTransfer handOver,
+        LeadershipTransfer leadershipTransfer,
         Timers timers) {
 
     LogStatus status() {
@@ -37,7 +37,7 @@ record LogView(
                 position,
                 clock.quorumHeard(self, members, timers.nanos()),
                 listed(members, self),
-                handOver.transferredTerm());
+                leadershipTransfer.transferredTerm());
     }
 
     private List<LogStatus.Member> listed(Collection<RaftMember> members, MemberId self) {

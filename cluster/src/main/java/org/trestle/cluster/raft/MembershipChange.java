@@ -154,7 +154,7 @@ final class MembershipChange {
                 done.completeExceptionally(new ClusterUnavailableException("the cluster did not admit this node within "
                         + TIMEOUT.toSeconds() + " s" + (lastError == null ? "" : ": " + lastError)));
             } else if (!isMember()) {
-                ask(membership(), known -> step());
+                sendRequest(membership(), known -> step());
             } else if (!votes()) {
                 promote();
             } else {
@@ -175,9 +175,10 @@ final class MembershipChange {
 
         private void verify() {
             Configuration known = raft.getCluster().getConfiguration();
-            boolean here = raft.getRole() == RaftServer.Role.FOLLOWER || raft.getRole() == RaftServer.Role.LEADER;
+            boolean hasVotingRole =
+                    raft.getRole() == RaftServer.Role.FOLLOWER || raft.getRole() == RaftServer.Role.LEADER;
             RaftMember leader = raft.getLeader();
-            if (!here || leader == null || raft.getLastApplied() < known.index()) {
+            if (!hasVotingRole || leader == null || raft.getLastApplied() < known.index()) {
                 later(this::step);
                 return;
             }
@@ -216,9 +217,9 @@ final class MembershipChange {
          * response contains the leader's configuration.
          */
         private void become(RaftMember.Type type) {
-            ask(
+            sendRequest(
                     membership(),
-                    known -> ask(
+                    known -> sendRequest(
                             ReconfigureRequest.builder()
                                     .withIndex(known.index())
                                     .withTerm(known.term())
@@ -249,7 +250,7 @@ final class MembershipChange {
                     .anyMatch(member -> member.memberId().equals(self()) && member.getType() == RaftMember.Type.ACTIVE);
         }
 
-        private void ask(Object request, Consumer<ConfigurationResponse> next) {
+        private void sendRequest(Object request, Consumer<ConfigurationResponse> next) {
             RaftMember leader = raft.getLeader();
             MemberId target =
                     leader != null && turn % 2 == 0 ? leader.memberId() : seeds.get((turn / 2) % seeds.size());

@@ -32,7 +32,7 @@ final class QuorumClock {
     private volatile long started;
     private volatile boolean leading;
     /** The last time since this node became leader at which it was the only voter, and thus a quorum by itself. */
-    private volatile long alone;
+    private volatile long lastSoleVoterNanos;
 
     /** Records that {@code member} answered a request that this leader sent at {@code sent}. */
     void acknowledged(MemberId member, long sent) {
@@ -61,9 +61,9 @@ final class QuorumClock {
     }
 
     /** Records that the leader, which may be this node, delays its next heartbeat by this many nanoseconds. */
-    void leaderAnnouncedDelay(long now, long longer) {
-        idleUntil = now + longer;
-        idleDelay = longer;
+    void leaderAnnouncedDelay(long now, long delayNanos) {
+        idleUntil = now + delayNanos;
+        idleDelay = delayNanos;
     }
 
     /** Returns the extra delay between heartbeats that the leader has announced for an idle cluster. */
@@ -101,7 +101,7 @@ final class QuorumClock {
     void lead(long now) {
         acks.clear();
         started = now;
-        alone = now;
+        lastSoleVoterNanos = now;
         everHeard = false;
         leading = true;
     }
@@ -129,10 +129,10 @@ final class QuorumClock {
         }
         int needed = (heard.size() + 1) / 2; // The number of voters that a quorum needs besides this node.
         if (needed == 0) {
-            alone = now;
+            lastSoleVoterNanos = now;
             return now;
         }
         heard.sort(Comparator.reverseOrder());
-        return now + Math.max(heard.get(needed - 1), alone - now);
+        return now + Math.max(heard.get(needed - 1), lastSoleVoterNanos - now);
     }
 }

@@ -40,10 +40,14 @@ final class RaftContextFactory {
     }
 
     static RaftContext context(
-            AtomixLog.Settings setting, MemberId self, RaftServerProtocol net, MachineType type, Runnable committed)
+            AtomixLog.Settings settings,
+            MemberId self,
+            RaftServerProtocol net,
+            StateMachineType type,
+            Runnable committed)
             throws LogException {
-        Path path = setting.directory().path();
-        AtomixEngine.Options options = setting.options();
+        Path path = settings.directory().path();
+        AtomixEngine.Options options = settings.options();
         try {
             RaftStorage storage = RaftStorage.builder()
                     .withPrefix(LogDirectory.PREFIX)
@@ -81,8 +85,8 @@ final class RaftContextFactory {
             CachingRaftLog.set(context, options.halt());
             ApplyThrottle.set(context, sessions);
             forgetCancelled(context.getThreadContext());
-            context.setElectionTimeout(setting.tuning().election());
-            context.setHeartbeatInterval(setting.tuning().heartbeat());
+            context.setElectionTimeout(settings.tuning().election());
+            context.setHeartbeatInterval(settings.tuning().heartbeat());
             context.setSessionTimeout(options.session());
             return context;
         } catch (ReflectiveOperationException otherVersion) {

@@ -38,20 +38,20 @@ final class RaftHandler {
     static final String VOTERS = "voters";
 
     /** Sent by a node that has just started. A leader responds with a heartbeat. */
-    static final String HELLO = "hello";
+    static final String MEMBER_STARTED = "hello";
 
     /** Keeps the logger name that operators know from earlier releases. */
     private static final Logger LOG = LoggerFactory.getLogger("org.trestle.cluster.raft.RaftDoor");
 
     private final RaftContext raft;
-    private final Dependencies parts;
+    private final Dependencies dependencies;
     private volatile long settledAt = Long.MAX_VALUE;
 
     /** The handler's collaborators. */
     record Dependencies(
             AppendHandler appends,
             PreVotePolicy preVotes,
-            LeadershipTransfer handOver,
+            LeadershipTransfer leadershipTransfer,
             HeartbeatScheduler heartbeats,
             QuorumClock clock,
             ReplicatedMachine replica,
@@ -59,9 +59,9 @@ final class RaftHandler {
             ProcessHalter halt,
             Timers timers) {}
 
-    RaftHandler(RaftContext raft, Dependencies parts) {
+    RaftHandler(RaftContext raft, Dependencies dependencies) {
         this.raft = raft;
-        this.parts = parts;
+        this.dependencies = dependencies;
     }
 
     /**
@@ -70,7 +70,7 @@ final class RaftHandler {
      */
     void becameLeader() {
         settledAt = raft.getLogWriter().getLastIndex();
-        parts.clock.lead(parts.timers.nanos());
+        dependencies.clock.lead(dependencies.timers.nanos());
     }
 
     /** Returns whether this node is the leader and has applied all entries from earlier terms. Thread-safe. */
@@ -87,7 +87,7 @@ final class RaftHandler {
                     // The command is committed by now. Advance the SyncMark before responding.
                     admitted.whenCompleteAsync(
                             (response, error) -> {
-                                parts.appends.markCommitted();
+                                dependencies.appends.markCommitted();
                                 answer(answer, response, error);
                             },
                             raft.getThreadContext());
@@ -99,7 +99,7 @@ final class RaftHandler {
                         "Disk failure: the log in {} cannot be written; this node stops",
                         raft.getStorage().directory(),
                         failure);
-                parts.halt.halt("the log cannot be written: " + failure);
+                dependencies.halt.halt("the log cannot be written: " + failure);
                 answer.completeExceptionally(failure);
             } catch (DiskSpaceGuard.Full stopping) {
                 answer.completeExceptionally(stopping);
@@ -122,7 +122,9 @@ final class RaftHandler {
     private CompletableFuture<?> admit(MemberId from, RaftCodec.Envelope envelope) {
         Object message = envelope.message();
         RaftMemberContext member = raft.getCluster().getMemberState(from);
-        if (member == null && parts.replica.retired(MemberIds.node(from)) && !(message instanceof LeaveRequest)) {
+        if (member == null
+                && dependencies.replica.retired(MemberIds.node(from))
+                && !(message instanceof LeaveRequest)) {
             return CompletableFuture.completedFuture(RaftLink.RETIRED);
         }
         if (member != null && member.getFailureCount() > 0) {
@@ -131,15 +133,15 @@ final class RaftHandler {
             member.resetFailureCount();
         }
         if (message instanceof AppendRequest request) {
-            parts.space.check();
-            return parts.appends.append(request, envelope.first());
+            dependencies.space.check();
+            return dependencies.appends.append(request, envelope.first());
         } else if (message instanceof PollRequest request) {
-            return parts.preVotes.poll(request, envelope.first() == 1);
+            return dependencies.preVotes.poll(request, envelope.first() == 1);
         } else if (message instanceof VoteRequest request) {
-            return parts.preVotes.vote(request);
+            return dependencies.preVotes.vote(request);
         } else if (message instanceof InstallRequest request) {
-            parts.space.check();
-            parts.clock.heardLeader(parts.timers.nanos(), 0);
+            dependencies.space.check();
+            dependencies.clock.heardLeader(dependencies.timers.nanos(), 0);
             return raft.getRaftRole().onInstall(request);
         } else if (message instanceof ConfigureRequest request) {
             return raft.getRaftRole().onConfigure(request);
@@ -151,14 +153,14 @@ final class RaftHandler {
 
     private CompletableFuture<String> controlMessage(MemberId from, String controlMessage, long term) {
         switch (controlMessage) {
-            case LeadershipTransfer.RELEASE -> parts.handOver.onRelease(from, term);
-            case LeadershipTransfer.STAND -> {
-                return CompletableFuture.completedFuture(parts.handOver.onElectionRequest(from, term));
+            case LeadershipTransfer.RELEASE -> dependencies.leadershipTransfer.onRelease(from, term);
+            case LeadershipTransfer.START_ELECTION -> {
+                return CompletableFuture.completedFuture(dependencies.leadershipTransfer.onElectionRequest(from, term));
             }
             case VOTERS -> {
                 return voters();
             }
-            case HELLO -> parts.heartbeats.onMemberStarted(from);
+            case MEMBER_STARTED -> dependencies.heartbeats.onMemberStarted(from);
             default -> throw new IllegalArgumentException("unexpected control message " + controlMessage);
         }
         return CompletableFuture.completedFuture("");
@@ -181,7 +183,7 @@ final class RaftHandler {
 
     private CompletableFuture<?> member(Object message) {
         if (message instanceof JoinRequest request) {
-            return parts.replica.retired(MemberIds.node(request.member().memberId()))
+            return dependencies.replica.retired(MemberIds.node(request.member().memberId()))
                     ? CompletableFuture.completedFuture(RaftLink.RETIRED)
                     : raft.getRaftRole().onJoin(request);
         } else if (message instanceof ReconfigureRequest request) {
@@ -198,7 +200,7 @@ final class RaftHandler {
             return raft.getRaftRole().onLeave(request);
         }
         if (leaving.equals(raft.getCluster().getMember().memberId())) {
-            parts.handOver.begin(); // a leader does not remove itself; its successor does
+            dependencies.leadershipTransfer.begin(); // a leader does not remove itself; its successor does
             return CompletableFuture.failedFuture(
                     new IllegalStateException("the leader hands over before it leaves; ask the next leader"));
         }
@@ -218,7 +220,7 @@ final class RaftHandler {
     private CompletableFuture<?> client(Object message) {
         boolean ready = raft.getState() == RaftContext.State.READY && settled();
         if (message instanceof CommandRequest request) {
-            parts.space.check();
+            dependencies.space.check();
             return ready
                     ? raft.getRaftRole().onCommand(request)
                     : CompletableFuture.completedFuture(CommandResponse.builder()

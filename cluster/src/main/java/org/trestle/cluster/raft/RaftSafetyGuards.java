@@ -130,10 +130,10 @@ final class RaftSafetyGuards {
     }
 
     private static AppendRequest append(
-            AppendRequest like, long prevIndex, long prevTerm, List<RaftLogEntry> entries, long commit) {
+            AppendRequest template, long prevIndex, long prevTerm, List<RaftLogEntry> entries, long commit) {
         return AppendRequest.builder()
-                .withTerm(like.term())
-                .withLeader(like.leader())
+                .withTerm(template.term())
+                .withLeader(template.leader())
                 .withPrevLogIndex(prevIndex)
                 .withPrevLogTerm(prevTerm)
                 .withEntries(entries)

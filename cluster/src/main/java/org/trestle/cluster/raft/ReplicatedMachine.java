@@ -37,7 +37,7 @@ final class ReplicatedMachine {
     /** Holds the image between {@link #capture} and {@link #captured}, which are called by the same thread. */
     private static final ThreadLocal<StateMachine.Image> CAPTURED = new ThreadLocal<>();
 
-    private final StateMachine machine;
+    private final StateMachine stateMachine;
     private final AppliedIndex applied;
     private final ProcessHalter halt;
     private final Runnable changed;
@@ -47,8 +47,8 @@ final class ReplicatedMachine {
     private volatile long position;
     private long raftIndex;
 
-    ReplicatedMachine(StateMachine machine, AppliedIndex applied, ProcessHalter halt, Runnable changed) {
-        this.machine = machine;
+    ReplicatedMachine(StateMachine stateMachine, AppliedIndex applied, ProcessHalter halt, Runnable changed) {
+        this.stateMachine = stateMachine;
         this.applied = applied;
         this.halt = halt;
         this.changed = changed;
@@ -88,13 +88,13 @@ final class ReplicatedMachine {
             results.add(applyCommand(next, command));
             position = next;
         }
-        machine.batchApplied();
+        stateMachine.batchApplied();
         return Batch.encodeResults(results);
     }
 
     private byte[] applyCommand(long index, byte[] command) {
         try {
-            return CommandResultCodec.done(machine.apply(index, command));
+            return CommandResultCodec.done(stateMachine.apply(index, command));
         } catch (RuntimeException bug) {
             // Every node fails identically at this index, so the replicas stay equal. The caller receives the failure.
             LOG.error("Command {} failed in the state machine", index, bug);
@@ -103,9 +103,9 @@ final class ReplicatedMachine {
     }
 
     private byte[] barriers(Batch batch) {
-        byte[] here =
+        byte[] indexResult =
                 CommandResultCodec.done(ByteBuffer.allocate(8).putLong(position).array());
-        return Batch.encodeResults(Collections.nCopies(batch.commands().size(), here));
+        return Batch.encodeResults(Collections.nCopies(batch.commands().size(), indexResult));
     }
 
     private byte[] retire(Batch batch) {
@@ -146,7 +146,7 @@ final class ReplicatedMachine {
         ByteArrayOutputStream answers = new ByteArrayOutputStream();
         dedup.write(new DataOutputStream(answers));
         List<Long> gone = List.copyOf(retiring);
-        StateMachine.Image state = machine.image();
+        StateMachine.Image state = stateMachine.image();
         return out -> {
             out.writeLong(lastCommand);
             out.writeLong(lastEntry);
@@ -179,13 +179,13 @@ final class ReplicatedMachine {
             for (int left = in.readInt(); left > 0; left--) {
                 retiring.add(in.readLong());
             }
-            machine.restore(restored, in);
+            stateMachine.restore(restored, in);
             if (in.read() >= 0) {
                 throw new IOException("unexpected data after the end of the state");
             }
             retired = Set.copyOf(retiring);
             position = restored;
-            machine.batchApplied();
+            stateMachine.batchApplied();
         } catch (IOException | RuntimeException failure) {
             LOG.error(
                     "Cannot read a snapshot of the replicated state; this node stops: {}",

@@ -9,12 +9,16 @@ import org.trestle.cluster.time.Timers;
 record RoleMaintenance(ElectionTimer election, HeartbeatScheduler heartbeats, CommitAdvancer commits) {
 
     static RoleMaintenance of(
-            RaftContext raft, QuorumClock clock, Timers timers, LightweightHeartbeats quiet, Duration silence)
+            RaftContext raft,
+            QuorumClock clock,
+            Timers timers,
+            LightweightHeartbeats lightweightHeartbeats,
+            Duration silence)
             throws LogException {
         try {
             return new RoleMaintenance(
                     new ElectionTimer(raft, clock, timers),
-                    new HeartbeatScheduler(raft, quiet, timers, silence),
+                    new HeartbeatScheduler(raft, lightweightHeartbeats, timers, silence),
                     new CommitAdvancer(raft));
         } catch (ReflectiveOperationException otherVersion) {
             throw new LogException("unsupported version of the Atomix Raft library", otherVersion);

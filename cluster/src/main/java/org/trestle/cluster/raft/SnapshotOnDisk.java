@@ -42,17 +42,17 @@ final class SnapshotOnDisk extends Snapshot {
     private static final int FLUSH = 8 << 20;
 
     private final SnapshotFiles files;
-    private final Path whole;
+    private final Path finalFile;
     private Path file;
     private final FileChannel channel;
     private StateMachine.@Nullable Image state;
     private volatile CompletableFuture<Void> written = CompletableFuture.completedFuture(null);
     private long unflushed;
 
-    /** Writes to {@code file}, which is renamed to {@code whole} on completion. */
-    SnapshotOnDisk(SnapshotFiles files, SnapshotDescriptor descriptor, Path file, Path whole) {
+    /** Writes to {@code file}, which is renamed to {@code finalFile} on completion. */
+    SnapshotOnDisk(SnapshotFiles files, SnapshotDescriptor descriptor, Path file, Path finalFile) {
         super(descriptor, files);
-        this.whole = whole;
+        this.finalFile = finalFile;
         this.files = files;
         this.file = file;
         try {
@@ -155,8 +155,8 @@ final class SnapshotOnDisk extends Snapshot {
             channel.close();
             // If a snapshot at this index or a later one already exists, Atomix deletes this one, so it is not renamed.
             if (!files.has(index())) {
-                file = Files.move(file, whole, StandardCopyOption.ATOMIC_MOVE);
-                DurableFiles.force(whole.resolveSibling(""));
+                file = Files.move(file, finalFile, StandardCopyOption.ATOMIC_MOVE);
+                DurableFiles.force(finalFile.resolveSibling(""));
             }
         } catch (IOException failure) {
             throw new StorageException(failure);

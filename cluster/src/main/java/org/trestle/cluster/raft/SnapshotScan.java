@@ -75,7 +75,7 @@ final class SnapshotScan {
             string(in);
             in.skipNBytes(SESSION_LONGS * 8);
         }
-        long ours = at.position;
+        long bodyOffset = at.position;
         try {
             SnapshotBody body = SnapshotBody.of(in.readNBytes(SnapshotBody.HEADER), in);
             if (body.left() != end - at.position) {
@@ -83,7 +83,7 @@ final class SnapshotScan {
             }
             body.transferTo(OutputStream.nullOutputStream());
         } catch (IOException | BufferUnderflowException damage) {
-            throw damaged(file, ours, damage.getMessage() == null ? "it ends too early" : damage.getMessage());
+            throw damaged(file, bodyOffset, damage.getMessage() == null ? "it ends too early" : damage.getMessage());
         }
     }
 
@@ -91,7 +91,7 @@ final class SnapshotScan {
             throws LogException, IOException {
         in.skipNBytes(8);
         long position = at.position;
-        if (!string(in).equals(MachineType.NAME) || !string(in).equals(MachineType.SERVICE)) {
+        if (!string(in).equals(StateMachineType.NAME) || !string(in).equals(StateMachineType.SERVICE)) {
             throw damaged(file, position, "it belongs to a different state machine");
         }
     }
@@ -100,8 +100,9 @@ final class SnapshotScan {
         return in.readByte() == 0 ? "" : new String(in.readNBytes(in.readUnsignedShort()), StandardCharsets.UTF_8);
     }
 
-    private static LogException damaged(Path file, long position, String how) {
-        return new LogException(file + " is damaged at position " + position + ": " + how + "." + LogVerifier.ADVICE);
+    private static LogException damaged(Path file, long position, String detail) {
+        return new LogException(
+                file + " is damaged at position " + position + ": " + detail + "." + LogVerifier.ADVICE);
     }
 
     /** An input stream that tracks its position. */

@@ -196,12 +196,12 @@ final class SessionView {
     }
 
     Reply detach(long index, Command.Detach detach) {
-        Attachment gone = connection(detach.domain(), detach.connection());
-        if (gone == null) {
+        Attachment removed = connection(detach.domain(), detach.connection());
+        if (removed == null) {
             return Reply.of(Status.NOTHING, index);
         }
-        drop(gone);
-        listeners.notifyEach(listener -> listener.detached(gone, Cause.CLOSED));
+        drop(removed);
+        listeners.notifyEach(listener -> listener.detached(removed, Cause.CLOSED));
         return Reply.of(Status.APPLIED, index);
     }
 
@@ -211,13 +211,13 @@ final class SessionView {
      * has their replicas. The returned task notifies listeners.
      */
     Runnable end(NodeId node, @Nullable NodeId standby, boolean keepWaiting) {
-        List<Binding> left =
+        List<Binding> movedBindings =
                 standby == null ? List.of() : bindings(binding -> binding.node().equals(node) && !binding.waiting());
         List<Binding> waiting = new ArrayList<>();
         if (standby != null) {
-            left.forEach(before -> waiting.add(before.at(standby, true)));
+            movedBindings.forEach(before -> waiting.add(before.at(standby, true)));
             for (int i = 0; i < waiting.size(); i++) {
-                replace(left.get(i), waiting.get(i));
+                replace(movedBindings.get(i), waiting.get(i));
             }
         }
         List<Binding> bindings =
@@ -232,7 +232,7 @@ final class SessionView {
         return () -> {
             listeners.notifyEach(listener -> listener.nodeLost(node));
             for (int i = 0; i < waiting.size(); i++) {
-                Binding before = left.get(i);
+                Binding before = movedBindings.get(i);
                 Binding after = waiting.get(i);
                 listeners.notifyEach(listener -> listener.suspended(before, after));
             }
@@ -317,28 +317,28 @@ final class SessionView {
         connections++;
     }
 
-    private void drop(Binding gone) {
-        budget.addSessions(-StateMemory.of(gone));
-        List<Binding> rest = bindings(gone.account()).stream()
-                .filter(binding -> binding.index() != gone.index())
+    private void drop(Binding removed) {
+        budget.addSessions(-StateMemory.of(removed));
+        List<Binding> rest = bindings(removed.account()).stream()
+                .filter(binding -> binding.index() != removed.index())
                 .toList();
         if (rest.isEmpty()) {
-            accounts.remove(gone.account());
+            accounts.remove(removed.account());
         } else {
-            accounts.put(gone.account(), rest);
+            accounts.put(removed.account(), rest);
         }
         size.decrementAndGet();
     }
 
-    private void drop(Attachment gone) {
-        budget.addSessions(-StateMemory.of(gone));
-        List<Attachment> rest = attachments(gone.domain()).stream()
-                .filter(attachment -> attachment.index() != gone.index())
+    private void drop(Attachment removed) {
+        budget.addSessions(-StateMemory.of(removed));
+        List<Attachment> rest = attachments(removed.domain()).stream()
+                .filter(attachment -> attachment.index() != removed.index())
                 .toList();
         if (rest.isEmpty()) {
-            components.remove(gone.domain());
+            components.remove(removed.domain());
         } else {
-            components.put(gone.domain(), rest);
+            components.put(removed.domain(), rest);
         }
         connections--;
     }

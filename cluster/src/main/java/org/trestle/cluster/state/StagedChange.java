@@ -77,22 +77,22 @@ final class StagedChange {
 
     /** Releases each piece after decoding it, so that the change is not in memory twice. */
     private static final class PieceIterator implements Iterator<Change> {
-        private final Deque<List<byte[]>> left;
+        private final Deque<List<byte[]>> remaining;
 
         PieceIterator(List<List<byte[]>> pieces) {
-            left = new ArrayDeque<>(pieces);
+            remaining = new ArrayDeque<>(pieces);
             pieces.clear();
         }
 
         @Override
         public boolean hasNext() {
-            return !left.isEmpty();
+            return !remaining.isEmpty();
         }
 
         @Override
         public Change next() {
             ByteArrayOutputStream piece = new ByteArrayOutputStream();
-            left.remove().forEach(piece::writeBytes);
+            remaining.remove().forEach(piece::writeBytes);
             try {
                 return CommandCodec.decode(piece.toByteArray()) instanceof Command.Write write
                         ? write.change()

@@ -88,9 +88,9 @@ public final class StandbySelector implements StandbyAssignment {
         if (state.level() < FeatureLevel.STANDBY || !epochs.up(own)) {
             return null;
         }
-        Standby present = standby;
-        if (present != null && acceptsReplicas(present.node()) && epochs.epoch(present.node()) == present.epoch()) {
-            return present;
+        Standby current = standby;
+        if (current != null && acceptsReplicas(current.node()) && epochs.epoch(current.node()) == current.epoch()) {
+            return current;
         }
         List<NodeId> others = new ArrayList<>();
         for (MemberRecord member : state.members()) {
@@ -103,7 +103,7 @@ public final class StandbySelector implements StandbyAssignment {
                 .filter(other -> other.compareTo(own) > 0)
                 .findFirst()
                 .or(() -> others.stream().findFirst())
-                .map(this::present)
+                .map(this::current)
                 .orElse(null);
     }
 
@@ -115,10 +115,10 @@ public final class StandbySelector implements StandbyAssignment {
         SortedRows rows = state.tables().table(StateBudget.TABLE);
         return state.epochs().up(node)
                 && (FeatureLevel.of(rows.get(FeatureLevel.key(node))) < Cluster.LEVEL_DURABLE_STANDBY
-                        || present(node).equals(read(rows.get(acceptsReplicasKey(node)))));
+                        || current(node).equals(read(rows.get(acceptsReplicasKey(node)))));
     }
 
-    private Standby present(NodeId node) {
+    private Standby current(NodeId node) {
         return new Standby(node, state.epochs().epoch(node));
     }
 
@@ -137,7 +137,7 @@ public final class StandbySelector implements StandbyAssignment {
 
     @Override
     public CompletionStage<Void> setAcceptsReplicas(boolean now) {
-        Standby own = present(self.get());
+        Standby own = current(self.get());
         if (now) {
             return commit(Change.of().put(StateBudget.TABLE, acceptsReplicasKey(own.node()), row(own)));
         }
@@ -166,7 +166,7 @@ public final class StandbySelector implements StandbyAssignment {
 
     private boolean hasStandby(NodeId node, List<NodeId> among) {
         Standby standby = read(state.tables().table(StateBudget.TABLE).get(key(node)));
-        return standby != null && among.contains(standby.node()) && standby.equals(present(standby.node()));
+        return standby != null && among.contains(standby.node()) && standby.equals(current(standby.node()));
     }
 
     private static byte[] row(Standby standby) {

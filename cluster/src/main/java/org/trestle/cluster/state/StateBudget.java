@@ -120,8 +120,8 @@ final class StateBudget {
 
     /** Returns how many bytes a kind of content may use while the other kinds keep their current sizes. */
     private long limitOf(StateShare share) {
-        long left = percent(share.totalPercent) - totalFor(share) + held(share);
-        return Math.min(percent(share.maxPercent), Math.max(percent(share.guaranteedPercent), left));
+        long remaining = percent(share.totalPercent) - totalFor(share) + held(share);
+        return Math.min(percent(share.maxPercent), Math.max(percent(share.guaranteedPercent), remaining));
     }
 
     private long percent(int percent) {
@@ -152,8 +152,8 @@ final class StateBudget {
                 : "the data stored for " + account + " would take more than " + StateUsage.mebibytes(maxBytes);
     }
 
-    private String full(String what, long bytes, long maxBytes, StateShare share) {
-        return what + StateUsage.mebibytes(bytes) + " of the " + StateUsage.mebibytes(maxBytes)
+    private String full(String subject, long bytes, long maxBytes, StateShare share) {
+        return subject + StateUsage.mebibytes(bytes) + " of the " + StateUsage.mebibytes(maxBytes)
                 + " that the node with the least memory has for this; " + share.remedy
                 + ", or give all nodes more memory (TRESTLE_JAVA_OPTS=-Xmx"
                 + StateUsage.mebibytes(StateMemory.heapFor(limit * 2)).replace(" MiB", "m")

@@ -107,9 +107,9 @@ public final class StateDirectory implements Directory {
         CompletionStage<Reply> answer = submission.submit(new Command.Attach(node, epoch, domain, connection));
         return awaitClaim(answer, null, () -> {
                     abandoned.add(connection);
-                    boolean there = state.sessions().attachments(domain).stream()
+                    boolean attached = state.sessions().attachments(domain).stream()
                             .anyMatch(attachment -> attachment.connection().equals(connection));
-                    if (there && abandoned.remove(connection)) {
+                    if (attached && abandoned.remove(connection)) {
                         release(domain, connection);
                     }
                 })

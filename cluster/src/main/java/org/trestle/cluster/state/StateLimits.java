@@ -66,16 +66,16 @@ public final class StateLimits {
 
     private StateLimits() {}
 
-    static String text(String what, String value, int limit) {
+    static String text(String subject, String value, int limit) {
         if (value.isEmpty()) {
-            throw new IllegalArgumentException(what + " is empty");
+            throw new IllegalArgumentException(subject + " is empty");
         }
         if (hasSurrogate(value) && !StandardCharsets.UTF_8.newEncoder().canEncode(value)) {
-            throw new IllegalArgumentException(what + " contains an unpaired surrogate");
+            throw new IllegalArgumentException(subject + " contains an unpaired surrogate");
         }
         // A char encodes to at most three bytes, so most strings need not be encoded for this check.
         if (value.length() > limit / 3 && value.getBytes(StandardCharsets.UTF_8).length > limit) {
-            throw new IllegalArgumentException(what + " has more than " + limit + " bytes");
+            throw new IllegalArgumentException(subject + " has more than " + limit + " bytes");
         }
         return value;
     }
@@ -89,9 +89,9 @@ public final class StateLimits {
         return false;
     }
 
-    static byte[] bytes(String what, byte[] value, int limit) {
+    static byte[] bytes(String subject, byte[] value, int limit) {
         if (value.length > limit) {
-            throw new IllegalArgumentException(what + " has " + value.length + " bytes, more than " + limit);
+            throw new IllegalArgumentException(subject + " has " + value.length + " bytes, more than " + limit);
         }
         return value;
     }

@@ -41,11 +41,11 @@ public final class ClockSkewDetector {
             return;
         }
         boolean early = now.isBefore(begins);
-        Instant made = begins.plus(BACKDATING);
+        Instant issuedAt = begins.plus(BACKDATING);
         String message = "the clock of this machine says " + minute(now) + ", and the certificate of the other node "
                 + (early
-                        ? "was made at " + minute(made) + ": the clock here is behind by "
-                                + formatApproximately(now, made) + " or more"
+                        ? "was made at " + minute(issuedAt) + ": the clock here is behind by "
+                                + formatApproximately(now, issuedAt) + " or more"
                         : "ended at " + minute(ends) + ": the clock here is ahead by " + formatApproximately(ends, now)
                                 + " or more, or that node must join again")
                 + ". \"timedatectl\" shows the clock, \"timedatectl set-ntp true\" sets it right";

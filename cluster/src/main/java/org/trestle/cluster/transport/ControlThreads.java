@@ -22,11 +22,11 @@ public final class ControlThreads implements AutoCloseable {
         acceptor = loop(clients, "cluster-accept");
     }
 
-    private static EventLoop loop(EventLoopGroup like, String name) {
+    private static EventLoop loop(EventLoopGroup template, String name) {
         return new MultiThreadIoEventLoopGroup(
                         1,
                         new DefaultThreadFactory(name, true),
-                        LinkContext.epoll(like) ? EpollIoHandler.newFactory() : NioIoHandler.newFactory())
+                        LinkContext.epoll(template) ? EpollIoHandler.newFactory() : NioIoHandler.newFactory())
                 .next();
     }
 

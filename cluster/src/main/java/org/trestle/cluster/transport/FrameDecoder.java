@@ -77,10 +77,10 @@ final class FrameDecoder extends ByteToMessageDecoder {
         sink.frame(kind, subject, id, in.readSlice(length - Frames.FIXED - subjectLength));
     }
 
-    private void broken(ByteBuf in, String why) {
+    private void broken(ByteBuf in, String reason) {
         broken = true;
         in.skipBytes(in.readableBytes());
-        sink.malformed(why);
+        sink.malformed(reason);
     }
 
     /** Decodes a subject. The few subjects of a link are cached as strings. */

@@ -12,5 +12,5 @@ interface FrameSink {
     void frame(FrameKind kind, String subject, long id, ByteBuf body);
 
     /** Called when the input is not a valid frame. Nothing more is decoded. */
-    void malformed(String why);
+    void malformed(String reason);
 }

@@ -35,13 +35,13 @@ final class FrameWriter {
     /** Queues a frame and takes ownership of {@code body}. Returns false and releases the body if the queue is full. */
     boolean add(FrameKind kind, String subject, long id, ByteBuf body) {
         int length = body.readableBytes();
-        int whole = Frames.overhead(subject) + length;
+        int frameBytes = Frames.overhead(subject) + length;
         long queued = queued();
-        if (queued < 0 || queued + whole > limit) {
+        if (queued < 0 || queued + frameBytes > limit) {
             body.release();
             return false;
         }
-        ByteBuf into = room(whole);
+        ByteBuf into = room(frameBytes);
         Frames.head(into, kind, subject, id, length);
         if (length <= MAX_COPIED_BYTES) {
             into.writeBytes(body);
@@ -50,7 +50,7 @@ final class FrameWriter {
             writeBatch();
             channel.write(body);
         }
-        meters.sent(whole);
+        meters.sent(frameBytes);
         schedule();
         return true;
     }

@@ -26,7 +26,7 @@ final class InboundConnections {
     }
 
     /** Registers an unauthenticated connection. Returns false if there are too many. */
-    boolean arrived(Channel channel) {
+    boolean register(Channel channel) {
         synchronized (lock) {
             return unknown.size() < maxUnauthenticated && unknown.add(channel);
         }
@@ -37,10 +37,10 @@ final class InboundConnections {
         Channel oldest = null;
         synchronized (lock) {
             unknown.remove(channel);
-            Deque<Channel> present = peers.computeIfAbsent(node, fresh -> new ArrayDeque<>());
-            present.addLast(channel);
-            if (present.size() > perPeer) {
-                oldest = present.pollFirst();
+            Deque<Channel> connections = peers.computeIfAbsent(node, fresh -> new ArrayDeque<>());
+            connections.addLast(channel);
+            if (connections.size() > perPeer) {
+                oldest = connections.pollFirst();
             }
         }
         if (oldest != null) {
@@ -49,11 +49,11 @@ final class InboundConnections {
     }
 
     /** Unregisters a connection that has closed or is tracked elsewhere from now on. */
-    void left(@Nullable NodeId node, Channel channel) {
+    void unregister(@Nullable NodeId node, Channel channel) {
         synchronized (lock) {
             unknown.remove(channel);
-            Deque<Channel> present = node == null ? null : peers.get(node);
-            if (present != null && present.remove(channel) && present.isEmpty()) {
+            Deque<Channel> connections = node == null ? null : peers.get(node);
+            if (connections != null && connections.remove(channel) && connections.isEmpty()) {
                 peers.remove(node);
             }
         }
@@ -79,8 +79,8 @@ final class InboundConnections {
     /** Returns the number of authenticated connections from the node. */
     int count(NodeId node) {
         synchronized (lock) {
-            Deque<Channel> present = peers.get(node);
-            return present == null ? 0 : present.size();
+            Deque<Channel> connections = peers.get(node);
+            return connections == null ? 0 : connections.size();
         }
     }
 }

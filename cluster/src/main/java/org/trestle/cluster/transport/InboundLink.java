@@ -194,7 +194,7 @@ final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSin
             malformed("an unknown link role " + code);
             return;
         }
-        context.greeted(known);
+        context.markCompatible(known);
         ChannelHandlerContext open = channel;
         if (open != null && !counted) {
             counted = true;
@@ -282,14 +282,14 @@ final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSin
     }
 
     @Override
-    public void malformed(String what) {
-        LOG.debug("peer={} sent {}", peer, what);
+    public void malformed(String description) {
+        LOG.debug("peer={} sent {}", peer, description);
         reject(TransportMeters.Reason.MALFORMED);
     }
 
     @Override
     public void channelInactive(ChannelHandlerContext ctx) {
-        accepted.left(peer == null ? null : peer.node(), ctx.channel());
+        accepted.unregister(peer == null ? null : peer.node(), ctx.channel());
         if (peer != null && counted) {
             peer.connections().closed(ending);
         }

@@ -37,7 +37,7 @@ final class JoinCall extends ChannelInboundHandlerAdapter implements FrameSink {
         this.subject = subject;
         this.body = body;
         this.limits = limits;
-        this.decoder = new FrameDecoder(limits.guestBytes(), this);
+        this.decoder = new FrameDecoder(limits.joinFrameBytes(), this);
     }
 
     FrameDecoder decoder() {
@@ -62,15 +62,15 @@ final class JoinCall extends ChannelInboundHandlerAdapter implements FrameSink {
             if (handshake.isSuccess()) {
                 byte[] binding = PeerTls.binding(PeerTls.certificate(
                         ctx.pipeline().get(SslHandler.class).engine().getSession()));
-                ask(ctx, body.apply(binding));
+                sendRequest(ctx, body.apply(binding));
             } else {
                 end(Kind.UNREACHABLE, describe(handshake.cause()));
             }
         }
     }
 
-    private void ask(ChannelHandlerContext ctx, byte[] request) {
-        if (Frames.FIXED + subject.length() + request.length > limits.guestBytes()) {
+    private void sendRequest(ChannelHandlerContext ctx, byte[] request) {
+        if (Frames.FIXED + subject.length() + request.length > limits.joinFrameBytes()) {
             end(Kind.UNREACHABLE, "a request of " + request.length + " bytes is too long to be sent");
             return;
         }
@@ -100,8 +100,8 @@ final class JoinCall extends ChannelInboundHandlerAdapter implements FrameSink {
     }
 
     @Override
-    public void malformed(String why) {
-        end(Kind.TIMEOUT, "it sent " + why);
+    public void malformed(String reason) {
+        end(Kind.TIMEOUT, "it sent " + reason);
     }
 
     void onTimeout() {
@@ -123,8 +123,8 @@ final class JoinCall extends ChannelInboundHandlerAdapter implements FrameSink {
     }
 
     /** Closes the connection. The failure is reported only if no response has arrived. */
-    void end(Kind kind, String why) {
-        answer.completeExceptionally(new PeerException(kind, "the node at " + to + ": " + why));
+    void end(Kind kind, String reason) {
+        answer.completeExceptionally(new PeerException(kind, "the node at " + to + ": " + reason));
         ChannelHandlerContext open = channel;
         if (open != null) {
             open.close();

@@ -31,10 +31,10 @@ final class JoinLink extends ChannelInboundHandlerAdapter implements FrameSink {
     private final @Nullable X509Certificate presented;
     private final FrameDecoder decoder;
     private @Nullable ChannelHandlerContext channel;
-    private @Nullable JoiningNode guest;
+    private @Nullable JoiningNode joiningNode;
     private Timers.@Nullable Timer deadline;
     private boolean entered;
-    private boolean asked;
+    private boolean requestReceived;
 
     JoinLink(LinkContext context, JoiningNodeAdmission admission, JoinKind kind) {
         this.context = context;
@@ -42,7 +42,7 @@ final class JoinLink extends ChannelInboundHandlerAdapter implements FrameSink {
         this.kind = kind;
         this.tls = context.tls();
         this.presented = admission.presentedCertificate(kind, tls);
-        this.decoder = new FrameDecoder(context.limits.guestBytes(), this);
+        this.decoder = new FrameDecoder(context.limits.joinFrameBytes(), this);
     }
 
     FrameDecoder decoder() {
@@ -59,7 +59,7 @@ final class JoinLink extends ChannelInboundHandlerAdapter implements FrameSink {
             return;
         }
         deadline = context.timers.after(
-                context.limits.guestTime(), () -> ctx.executor().execute(ctx::close));
+                context.limits.joinTime(), () -> ctx.executor().execute(ctx::close));
     }
 
     @Override
@@ -89,7 +89,7 @@ final class JoinLink extends ChannelInboundHandlerAdapter implements FrameSink {
                         ctx.pipeline().get(SslHandler.class).engine().getSession());
                 admission.check(certificate);
             }
-            guest = new JoiningNode(
+            joiningNode = new JoiningNode(
                     (InetSocketAddress) ctx.channel().remoteAddress(), certificate, PeerTls.binding(own));
         }
     }
@@ -101,13 +101,13 @@ final class JoinLink extends ChannelInboundHandlerAdapter implements FrameSink {
 
     @Override
     public void frame(FrameKind frameKind, String subject, long id, ByteBuf body) {
-        JoiningNode known = guest;
+        JoiningNode known = joiningNode;
         BiFunction<JoiningNode, byte[], CompletionStage<byte[]>> handler = admission.handler(subject);
-        if (known == null || asked || frameKind != FrameKind.REQUEST || handler == null) {
+        if (known == null || requestReceived || frameKind != FrameKind.REQUEST || handler == null) {
             malformed("a frame of kind " + frameKind);
             return;
         }
-        asked = true;
+        requestReceived = true;
         call(handler, known, ByteBufUtil.getBytes(body)).whenComplete((answer, failure) -> {
             ChannelHandlerContext open = channel;
             if (open != null) {
@@ -117,17 +117,17 @@ final class JoinLink extends ChannelInboundHandlerAdapter implements FrameSink {
     }
 
     private static CompletionStage<byte[]> call(
-            BiFunction<JoiningNode, byte[], CompletionStage<byte[]>> handler, JoiningNode guest, byte[] body) {
+            BiFunction<JoiningNode, byte[], CompletionStage<byte[]>> handler, JoiningNode joiningNode, byte[] body) {
         try {
-            return handler.apply(guest, body);
+            return handler.apply(joiningNode, body);
         } catch (RuntimeException failed) {
-            LOG.error("{} the handler of a joining node's request failed", guest, failed);
+            LOG.error("{} the handler of a joining node's request failed", joiningNode, failed);
             return CompletableFuture.failedFuture(new IllegalStateException("internal error on the remote node"));
         }
     }
 
     private void answer(ChannelHandlerContext open, long id, byte @Nullable [] answer, @Nullable Throwable failure) {
-        context.meters.guest(answer == null ? "refused" : "answered");
+        context.meters.countJoinRequest(answer == null ? "refused" : "answered");
         byte[] body = answer == null ? FailureText.stated(failure).getBytes(StandardCharsets.UTF_8) : answer;
         ByteBuf out = Unpooled.buffer(Frames.overhead("") + body.length);
         Frames.head(out, answer == null ? FrameKind.FAILURE : FrameKind.RESPONSE, "", id, body.length);
@@ -136,7 +136,7 @@ final class JoinLink extends ChannelInboundHandlerAdapter implements FrameSink {
     }
 
     @Override
-    public void malformed(String why) {
+    public void malformed(String reason) {
         context.meters.rejected(TransportMeters.Reason.MALFORMED);
         ChannelHandlerContext open = channel;
         if (open != null) {

@@ -18,11 +18,11 @@ public sealed interface JoinTrust {
      * Trust based on an invitation: the server must be a node of the cluster whose CA has this fingerprint. The joining
      * node presents no certificate.
      *
-     * @param authority SHA-256 of the CA certificate, as 64 hexadecimal digits
+     * @param ca SHA-256 of the CA certificate, as 64 hexadecimal digits
      */
-    record Invited(String authority) implements JoinTrust {
+    record Invited(String ca) implements JoinTrust {
         public Invited {
-            if (!authority.matches("[0-9a-f]{64}")) {
+            if (!ca.matches("[0-9a-f]{64}")) {
                 throw new IllegalArgumentException("a fingerprint is 64 hexadecimal digits");
             }
         }
@@ -50,14 +50,14 @@ public sealed interface JoinTrust {
         if (this instanceof Trusted bundle) {
             return PeerTls.context(bundle.own, PinnedTrust.of(bundle.trusted));
         }
-        String authority = ((Invited) this).authority;
-        return PeerTls.context(null, new PinnedTrust(chain -> checkServer(chain, authority, now)));
+        String ca = ((Invited) this).ca;
+        return PeerTls.context(null, new PinnedTrust(chain -> checkServer(chain, ca, now)));
     }
 
-    private static void checkServer(List<X509Certificate> chain, String authority, Supplier<Instant> now)
+    private static void checkServer(List<X509Certificate> chain, String ca, Supplier<Instant> now)
             throws CertificateException {
         for (X509Certificate sent : chain) {
-            if (MessageDigest.isEqual(HexFormat.of().parseHex(authority), PeerTls.binding(sent))) {
+            if (MessageDigest.isEqual(HexFormat.of().parseHex(ca), PeerTls.binding(sent))) {
                 checkAuthority(sent);
                 new PeerTrust(List.of(sent), now, new ClockSkewDetector(message -> {})).node(chain.get(0), true);
                 return;
@@ -79,13 +79,13 @@ public sealed interface JoinTrust {
         }
     }
 
-    private static void checkAuthority(X509Certificate authority) throws CertificateException {
+    private static void checkAuthority(X509Certificate ca) throws CertificateException {
         try {
-            authority.verify(authority.getPublicKey());
+            ca.verify(ca.getPublicKey());
         } catch (GeneralSecurityException forged) {
             throw new CertificateException("the cluster's CA certificate is not self-signed", forged);
         }
-        if (authority.getBasicConstraints() < 0) {
+        if (ca.getBasicConstraints() < 0) {
             throw new CertificateException("the certificate named in the invitation is not a CA certificate");
         }
     }

@@ -20,7 +20,7 @@ final class JoiningNodeAdmission {
     private final Map<String, BiFunction<JoiningNode, byte[], CompletionStage<byte[]>>> handlers =
             new ConcurrentHashMap<>();
     private volatile JoinPolicy policy = JoinPolicy.CLOSED;
-    private int present;
+    private int openConnections;
     private int thisMinute;
     private long minuteBegan;
 
@@ -83,10 +83,10 @@ final class JoiningNodeAdmission {
                 minuteBegan = now;
                 thisMinute = 0;
             }
-            if (present >= limits.guests() || thisMinute >= limits.guestsPerMinute()) {
+            if (openConnections >= limits.joinConnections() || thisMinute >= limits.joinsPerMinute()) {
                 return false;
             }
-            present++;
+            openConnections++;
             thisMinute++;
             return true;
         }
@@ -94,7 +94,7 @@ final class JoiningNodeAdmission {
 
     void leave() {
         synchronized (lock) {
-            present--;
+            openConnections--;
         }
     }
 }

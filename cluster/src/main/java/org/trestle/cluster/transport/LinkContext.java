@@ -109,7 +109,7 @@ final class LinkContext {
     }
 
     /** Notes that a member has a compatible protocol version. */
-    void greeted(Peer peer) {
+    void markCompatible(Peer peer) {
         if (!incompatible.isEmpty()) {
             incompatible.remove(peer.node());
         }

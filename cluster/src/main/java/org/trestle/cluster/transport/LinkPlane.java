@@ -65,7 +65,7 @@ final class LinkPlane implements PeerTransport {
     }
 
     private RequestLink dial(Peer peer) {
-        RequestLink link = new RequestLink(context, loops.get(0).loop(), peer, node -> owner.silent(this, node));
+        RequestLink link = new RequestLink(context, loops.get(0).loop(), peer, node -> owner.onLinkSilent(this, node));
         link.loop().execute(link::connect);
         return link;
     }
@@ -197,8 +197,8 @@ final class LinkPlane implements PeerTransport {
     }
 
     @Override
-    public void addresses(Map<NodeId, NodeAddress> book) {
-        owner.addresses(book);
+    public void addresses(Map<NodeId, NodeAddress> addressBook) {
+        owner.addresses(addressBook);
     }
 
     @Override

@@ -34,11 +34,12 @@ final class LoopLinks {
         peers.forEach(peer -> wanted.put(peer.node(), peer));
         links.values().removeIf(link -> {
             Peer peer = wanted.get(link.peer().node());
-            boolean gone = peer == null || !peer.address().equals(link.peer().address());
-            if (gone) {
+            boolean obsolete =
+                    peer == null || !peer.address().equals(link.peer().address());
+            if (obsolete) {
                 link.close("it is no longer a member at that address");
             }
-            return gone;
+            return obsolete;
         });
         for (Peer peer : wanted.values()) {
             OneWayLink link = links.get(peer.node());

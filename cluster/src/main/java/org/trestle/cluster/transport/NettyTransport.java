@@ -27,9 +27,9 @@ import org.trestle.cluster.time.Timers;
 public final class NettyTransport implements PeerTransport {
     private final LinkContext context;
     private final InboundConnections accepted;
-    private final JoiningNodeAdmission guests;
+    private final JoiningNodeAdmission joinAdmission;
     private final PortListener listener;
-    private final Object bookLock = new Object();
+    private final Object addressBookLock = new Object();
     private final LinkPlane data;
 
     /** The data plane, followed by the control plane if there is one. */
@@ -57,8 +57,8 @@ public final class NettyTransport implements PeerTransport {
             MeterRegistry meters) {
         context = new LinkContext(group, threads, timers, limits, new TransportMeters(meters), identity);
         accepted = new InboundConnections(limits.connectionsPerPeer(), limits.handshakes());
-        guests = new JoiningNodeAdmission(timers, limits);
-        listener = new PortListener(context, accepted, guests);
+        joinAdmission = new JoiningNodeAdmission(timers, limits);
+        listener = new PortListener(context, accepted, joinAdmission);
         data = new LinkPlane(this, context, context.dataLoops);
         planes = threads == null
                 ? List.of(data)
@@ -83,19 +83,19 @@ public final class NettyTransport implements PeerTransport {
 
     /** Switches to {@code identity}. All connections are closed and established again with it. */
     public void identity(TransportIdentity identity) {
-        synchronized (bookLock) {
-            Map<NodeId, NodeAddress> book = new HashMap<>();
-            context.addressBook().forEach((node, peer) -> book.put(node, peer.address()));
+        synchronized (addressBookLock) {
+            Map<NodeId, NodeAddress> addressesByNode = new HashMap<>();
+            context.addressBook().forEach((node, peer) -> addressesByNode.put(node, peer.address()));
             addresses(Map.of());
             context.identity(identity);
             accepted.closeAll();
-            addresses(book);
+            addresses(addressesByNode);
         }
     }
 
     /** Sets the policy for joining nodes. None is admitted until this is called. */
-    public void guests(JoinPolicy policy) {
-        guests.policy(policy);
+    public void joinAdmission(JoinPolicy policy) {
+        joinAdmission.policy(policy);
     }
 
     /**
@@ -103,12 +103,12 @@ public final class NettyTransport implements PeerTransport {
      * contain secrets.
      */
     public void handleJoinRequest(String subject, BiFunction<JoiningNode, byte[], CompletionStage<byte[]>> handler) {
-        guests.handle(Frames.subject(subject), handler);
+        joinAdmission.handle(Frames.subject(subject), handler);
     }
 
     /** Closes the port and all connections. Pending requests fail. */
     public CompletionStage<Void> close() {
-        synchronized (bookLock) {
+        synchronized (addressBookLock) {
             addresses(Map.of());
             closed = true;
         }
@@ -182,21 +182,21 @@ public final class NettyTransport implements PeerTransport {
 
     @Override
     public void addresses(Map<NodeId, NodeAddress> next) {
-        synchronized (bookLock) {
+        synchronized (addressBookLock) {
             if (closed) {
                 return;
             }
             Map<NodeId, Peer> before = context.addressBook();
-            Map<NodeId, Peer> book = new HashMap<>();
+            Map<NodeId, Peer> addressesByNode = new HashMap<>();
             next.forEach((node, address) -> {
                 if (!node.equals(self())) {
                     Peer known = before.get(node);
-                    book.put(node, known == null ? new Peer(node, address) : known.at(address));
+                    addressesByNode.put(node, known == null ? new Peer(node, address) : known.at(address));
                 }
             });
-            context.addressBook(book);
+            context.addressBook(addressesByNode);
             before.forEach((node, peer) -> {
-                Peer now = book.get(node);
+                Peer now = addressesByNode.get(node);
                 if (now == null) {
                     accepted.close(node);
                 }
@@ -204,7 +204,7 @@ public final class NettyTransport implements PeerTransport {
                     planes.forEach(plane -> plane.disconnect(node));
                 }
             });
-            List<Peer> peers = List.copyOf(book.values());
+            List<Peer> peers = List.copyOf(addressesByNode.values());
             planes.forEach(plane -> plane.update(peers));
         }
     }
@@ -214,7 +214,7 @@ public final class NettyTransport implements PeerTransport {
      * plane's one-way links to the node. If the link belongs to the control plane, the whole network path to the node
      * is probably dead, so the one-way links of the data plane are reconnected too.
      */
-    void silent(LinkPlane plane, NodeId node) {
+    void onLinkSilent(LinkPlane plane, NodeId node) {
         plane.dropOneWayLinks(node);
         if (plane != data) {
             data.dropOneWayLinks(node);

@@ -65,7 +65,7 @@ final class OneWayLink extends OutboundLink {
     }
 
     @Override
-    void whenDown(PeerException why) {
+    void whenDown(PeerException cause) {
         outbox = null;
         writable = false;
         runWaiting();

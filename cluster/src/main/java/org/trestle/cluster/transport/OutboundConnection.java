@@ -78,13 +78,13 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
                         context.limits.handshakeTime().toMillis())
                 .handler(new ChannelInitializer<Channel>() {
                     @Override
-                    protected void initChannel(Channel made) {
-                        context.enableKeepAlive(made.config());
+                    protected void initChannel(Channel newChannel) {
+                        context.enableKeepAlive(newChannel.config());
                         SslHandler ssl = new SslHandler(tls.client());
                         ssl.setHandshakeTimeoutMillis(
                                 context.limits.handshakeTime().toMillis());
                         ssl.setCloseNotifyFlushTimeoutMillis(0);
-                        made.pipeline().addLast(ssl, decoder, OutboundConnection.this);
+                        newChannel.pipeline().addLast(ssl, decoder, OutboundConnection.this);
                     }
                 });
         ChannelFuture connecting = bootstrap.connect(
@@ -178,7 +178,7 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
             malformed(Frames.incompatibleMessage(version));
             return;
         }
-        context.greeted(link.peer());
+        context.markCompatible(link.peer());
         Channel open = channel;
         if (open != null) {
             CloseClassifier.watch(open);
@@ -193,9 +193,9 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
     }
 
     @Override
-    public void malformed(String what) {
+    public void malformed(String description) {
         context.meters.rejected(TransportMeters.Reason.MALFORMED);
-        end(Kind.UNREACHABLE, what);
+        end(Kind.UNREACHABLE, description);
     }
 
     @Override

@@ -73,9 +73,9 @@ abstract class OutboundLink {
 
     /** Closes the current connection and reconnects. */
     final void drop(String reason) {
-        OutboundConnection present = dial;
-        if (present != null) {
-            present.end(Kind.UNREACHABLE, reason);
+        OutboundConnection current = dial;
+        if (current != null) {
+            current.end(Kind.UNREACHABLE, reason);
         }
     }
 
@@ -87,9 +87,9 @@ abstract class OutboundLink {
         if (redial != null) {
             redial.cancel();
         }
-        OutboundConnection present = dial;
-        if (present != null) {
-            present.end(Kind.UNREACHABLE, reason);
+        OutboundConnection current = dial;
+        if (current != null) {
+            current.end(Kind.UNREACHABLE, reason);
         } else {
             whenDown(new PeerException(Kind.UNREACHABLE, peer + ": " + reason));
         }
@@ -103,20 +103,20 @@ abstract class OutboundLink {
         }
     }
 
-    final void down(OutboundConnection by, PeerException why) {
+    final void down(OutboundConnection by, PeerException cause) {
         if (by != dial) {
             return;
         }
         dial = null;
-        boolean lasted = up
+        boolean wasStable = up
                 && context.timers.nanos() - upSince
                         >= context.limits.redialMax().toNanos();
         up = false;
-        if (lasted) {
+        if (wasStable) {
             pause = context.limits.redialFirst();
         }
-        whenDown(why);
-        if (lasted) {
+        whenDown(cause);
+        if (wasStable) {
             connect();
         } else {
             redialLater();
@@ -136,7 +136,7 @@ abstract class OutboundLink {
     abstract void whenUp(FrameWriter outbox);
 
     /** Called when a connection attempt fails or the connection is lost. */
-    abstract void whenDown(PeerException why);
+    abstract void whenDown(PeerException cause);
 
     abstract void received(FrameKind kind, long id, ByteBuf body);
 

@@ -67,7 +67,7 @@ public interface PeerTransport {
     void onMessage(String subject, BiConsumer<NodeId, ByteBuf> handler);
 
     /** Sets the address book. This node neither connects to nor accepts peers that are not in it. */
-    void addresses(Map<NodeId, NodeAddress> book);
+    void addresses(Map<NodeId, NodeAddress> addressBook);
 
     /**
      * Returns the {@link org.trestle.cluster.time.Timers#nanos} of the last byte from that node, or 0 if there was

@@ -19,13 +19,13 @@ import org.jspecify.annotations.Nullable;
 final class PortListener {
     private final LinkContext context;
     private final InboundConnections accepted;
-    private final JoiningNodeAdmission guests;
+    private final JoiningNodeAdmission joinAdmission;
     private volatile @Nullable Channel server;
 
-    PortListener(LinkContext context, InboundConnections accepted, JoiningNodeAdmission guests) {
+    PortListener(LinkContext context, InboundConnections accepted, JoiningNodeAdmission joinAdmission) {
         this.context = context;
         this.accepted = accepted;
-        this.guests = guests;
+        this.joinAdmission = joinAdmission;
     }
 
     /** Fails with an {@link IOException} that names the address and says what to do. */
@@ -79,13 +79,13 @@ final class PortListener {
     }
 
     private void accept(Channel channel) {
-        if (!accepted.arrived(channel)) {
+        if (!accepted.register(channel)) {
             context.meters.rejected(TransportMeters.Reason.TOO_MANY);
             channel.close();
             return;
         }
         InboundLink link = new InboundLink(context, accepted);
-        channel.pipeline().addLast(new SniSelector(context, accepted, link, guests), link);
+        channel.pipeline().addLast(new SniSelector(context, accepted, link, joinAdmission), link);
     }
 
     int port() {

@@ -102,15 +102,15 @@ final class RequestLink extends OutboundLink {
     }
 
     @Override
-    void whenDown(PeerException why) {
+    void whenDown(PeerException reason) {
         outbox = null;
         List<PendingRequest> lost = new ArrayList<>(sent.values());
         sent.clear();
         List<PendingRequest> never = new ArrayList<>(unsent);
         unsent.clear();
         lost.forEach(request -> finish(request, Kind.TIMEOUT, "the connection was lost before the answer came"));
-        never.forEach(request -> finish(request, why));
-        if (why.kind() == Kind.REFUSED) {
+        never.forEach(request -> finish(request, reason));
+        if (reason.kind() == Kind.REFUSED) {
             context().refusedListeners.forEach(listener -> listener.accept(peer().node()));
         }
     }
@@ -176,10 +176,10 @@ final class RequestLink extends OutboundLink {
         }
     }
 
-    private boolean expire(Collection<PendingRequest> requests, long now, Kind kind, String why) {
+    private boolean expire(Collection<PendingRequest> requests, long now, Kind kind, String reason) {
         List<PendingRequest> late = new ArrayList<>();
         requests.removeIf(request -> request.deadline - now <= 0 && late.add(request));
-        late.forEach(request -> finish(request, kind, why));
+        late.forEach(request -> finish(request, kind, reason));
         return !late.isEmpty();
     }
 
@@ -197,19 +197,19 @@ final class RequestLink extends OutboundLink {
         }
     }
 
-    private void finish(PendingRequest request, Kind kind, String why) {
-        finish(request, new PeerException(kind, kind == Kind.FAILED ? why : peer() + ": " + why));
+    private void finish(PendingRequest request, Kind kind, String reason) {
+        finish(request, new PeerException(kind, kind == Kind.FAILED ? reason : peer() + ": " + reason));
     }
 
-    private void finish(PendingRequest request, PeerException why) {
+    private void finish(PendingRequest request, PeerException reason) {
         open.decrementAndGet();
-        context().meters.requestFailed(why.kind());
-        request.answer.completeExceptionally(why);
+        context().meters.requestFailed(reason.kind());
+        request.answer.completeExceptionally(reason);
     }
 
-    private CompletionStage<byte[]> fail(CompletableFuture<byte[]> answer, Kind kind, String why) {
+    private CompletionStage<byte[]> fail(CompletableFuture<byte[]> answer, Kind kind, String reason) {
         context().meters.requestFailed(kind);
-        answer.completeExceptionally(new PeerException(kind, peer() + ": " + why));
+        answer.completeExceptionally(new PeerException(kind, peer() + ": " + reason));
         return answer;
     }
 }

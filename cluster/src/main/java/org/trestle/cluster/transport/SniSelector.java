@@ -19,21 +19,22 @@ final class SniSelector extends AbstractSniHandler<SSLEngine> {
     private final LinkContext context;
     private final InboundConnections accepted;
     private final InboundLink link;
-    private final JoiningNodeAdmission guests;
+    private final JoiningNodeAdmission joinAdmission;
     private boolean refused;
 
-    SniSelector(LinkContext context, InboundConnections accepted, InboundLink link, JoiningNodeAdmission guests) {
+    SniSelector(
+            LinkContext context, InboundConnections accepted, InboundLink link, JoiningNodeAdmission joinAdmission) {
         super(MAX_HELLO_BYTES, context.limits.handshakeTime().toMillis());
         this.context = context;
         this.accepted = accepted;
         this.link = link;
-        this.guests = guests;
+        this.joinAdmission = joinAdmission;
     }
 
     @Override
     protected Future<SSLEngine> lookup(ChannelHandlerContext ctx, @Nullable String name) {
         JoinKind kind = JoinKind.named(name);
-        SSLEngine engine = kind == null ? link.tls().server() : guests.engine(kind, link.tls());
+        SSLEngine engine = kind == null ? link.tls().server() : joinAdmission.engine(kind, link.tls());
         return engine == null
                 ? ctx.executor().newFailedFuture(new JoiningDisabledException())
                 : ctx.executor().newSucceededFuture(engine);
@@ -58,11 +59,11 @@ final class SniSelector extends AbstractSniHandler<SSLEngine> {
         if (kind == null) {
             pipeline.addBefore(pipeline.context(link).name(), "frames", link.decoder());
         } else {
-            JoinLink guest = new JoinLink(context, guests, kind);
-            pipeline.replace(link, "guest", guest);
-            pipeline.addBefore("guest", "frames", guest.decoder());
-            pipeline.addFirst(new JoinInputLimit(context.limits.guestBytes()));
-            accepted.left(null, ctx.channel());
+            JoinLink joinLink = new JoinLink(context, joinAdmission, kind);
+            pipeline.replace(link, "guest", joinLink);
+            pipeline.addBefore("guest", "frames", joinLink.decoder());
+            pipeline.addFirst(new JoinInputLimit(context.limits.joinFrameBytes()));
+            accepted.unregister(null, ctx.channel());
         }
         pipeline.replace(this, "tls", ssl);
     }

@@ -14,10 +14,10 @@ import java.time.Duration;
  * @param redialFirst the initial reconnect delay, which doubles after each failure
  * @param redialMax the maximum reconnect delay
  * @param silence a link is closed if a request timed out and nothing was read for this long
- * @param guestBytes the maximum frame size for a joining node
- * @param guests concurrent connections of joining nodes
- * @param guestsPerMinute connections of joining nodes per minute
- * @param guestTime the maximum duration of a joining node's connection
+ * @param joinFrameBytes the maximum frame size for a joining node
+ * @param joinConnections concurrent connections of joining nodes
+ * @param joinsPerMinute connections of joining nodes per minute
+ * @param joinTime the maximum duration of a joining node's connection
  */
 public record TransportLimits(
         int frameBytes,
@@ -29,10 +29,10 @@ public record TransportLimits(
         Duration redialFirst,
         Duration redialMax,
         Duration silence,
-        int guestBytes,
-        int guests,
-        int guestsPerMinute,
-        Duration guestTime) {
+        int joinFrameBytes,
+        int joinConnections,
+        int joinsPerMinute,
+        Duration joinTime) {
 
     /** Returns limits that suit a cluster of up to a dozen nodes with up to a hundred event loops each. */
     public static TransportLimits defaults() {
@@ -53,7 +53,7 @@ public record TransportLimits(
     }
 
     public TransportLimits {
-        if (frameBytes < Frames.MAX_HELLO_BYTES || queueBytes < frameBytes || guestBytes < Frames.MAX_HELLO_BYTES) {
+        if (frameBytes < Frames.MAX_HELLO_BYTES || queueBytes < frameBytes || joinFrameBytes < Frames.MAX_HELLO_BYTES) {
             throw new IllegalArgumentException("a queue holds at least one frame, and a frame at least a greeting");
         }
     }

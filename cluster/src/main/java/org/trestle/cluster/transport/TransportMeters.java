@@ -22,7 +22,7 @@ final class TransportMeters {
     private final MeterRegistry registry;
     private final Counter sentBytes;
     private final Counter requests;
-    private final Counter tells;
+    private final Counter messagesSent;
     private final Counter messageReceived;
     private final AtomicInteger links;
     private final Gauge gauge;
@@ -35,7 +35,7 @@ final class TransportMeters {
         registry.counter("cluster.transport.guests", "outcome", "refused");
         sentBytes = registry.counter("cluster.transport.sent.bytes");
         requests = registry.counter("cluster.transport.requests");
-        tells = registry.counter("cluster.transport.tells");
+        messagesSent = registry.counter("cluster.transport.tells");
         messageReceived = registry.counter("cluster.transport.told");
         links = new AtomicInteger();
         gauge = Gauge.builder("cluster.transport.links", links, AtomicInteger::get)
@@ -57,7 +57,7 @@ final class TransportMeters {
     }
 
     void messageSent() {
-        tells.increment();
+        messagesSent.increment();
     }
 
     void messageReceived() {
@@ -74,7 +74,7 @@ final class TransportMeters {
         registry.counter("cluster.transport.rejected", "reason", reason.name()).increment();
     }
 
-    void guest(String outcome) {
+    void countJoinRequest(String outcome) {
         registry.counter("cluster.transport.guests", "outcome", outcome).increment();
     }
 

@@ -40,7 +40,7 @@ final class TransportBusTest {
     private static final NodeId A = new NodeId("00000000000000aa");
     private static final NodeId B = new NodeId("00000000000000bb");
     private static final NodeId C = new NodeId("00000000000000cc");
-    private static final Map<NodeId, NodeAddress> BOOK = Map.of(
+    private static final Map<NodeId, NodeAddress> ADDRESSES = Map.of(
             A,
             new NodeAddress("10.0.0.1", 5290),
             B,
@@ -81,7 +81,7 @@ final class TransportBusTest {
     private final class End {
         final SimProcess process = new SimProcess(timers);
         final List<Integer> received = new ArrayList<>();
-        final List<Integer> had = new ArrayList<>();
+        final List<Integer> acknowledged = new ArrayList<>();
         final List<Integer> returned = new ArrayList<>();
         /** In seconds. */
         final List<Long> ages = new ArrayList<>();
@@ -96,13 +96,13 @@ final class TransportBusTest {
 
         End(NodeId self, long maxBytes) {
             epoch = members.epoch(self);
-            PeerTransport transport = network.open(process, self, BOOK.get(self));
-            transport.addresses(BOOK);
+            PeerTransport transport = network.open(process, self, ADDRESSES.get(self));
+            transport.addresses(ADDRESSES);
             bus = new TransportBus(transport, members, () -> epoch, () -> 7, process, maxBytes, registry);
             bus.receive((from, frame) -> received.add(frame.readInt()));
             bus.onReturned(back -> {
                 assertEquals(7, back.position());
-                (back.acknowledged() ? had : returned).add(back.frame().readInt());
+                (back.acknowledged() ? acknowledged : returned).add(back.frame().readInt());
                 ages.add(Duration.between(back.at(), timers.now()).toSeconds());
             });
         }
@@ -248,7 +248,7 @@ final class TransportBusTest {
         pass(1000);
         assertEquals(List.of(0, 1, 2), b.received);
         assertEquals(List.of(), a.returned);
-        assertEquals(List.of(0), a.had, "the receiver may have had no time to process the frame");
+        assertEquals(List.of(0), a.acknowledged, "the receiver may have had no time to process the frame");
     }
 
     @Test
@@ -261,7 +261,7 @@ final class TransportBusTest {
         a.bus.checkEpochs();
         pass(100);
         assertEquals(List.of(0, 1), b.received);
-        assertEquals(List.of(1), a.had);
+        assertEquals(List.of(1), a.acknowledged);
     }
 
     @Test
@@ -273,22 +273,22 @@ final class TransportBusTest {
         pass(12_000);
         members.ended.add(20L);
         pass(100);
-        assertEquals(List.of(0), a.had);
+        assertEquals(List.of(0), a.acknowledged);
     }
 
     @Test
     void urgentFramesAreAcknowledgedImmediately() {
-        List<String> had = new ArrayList<>();
-        a.bus.sendUrgently(B, number(0), () -> had.add("first"));
+        List<String> acknowledged = new ArrayList<>();
+        a.bus.sendUrgently(B, number(0), () -> acknowledged.add("first"));
         pass((int) IncomingFrames.ACK_INTERVAL.toMillis() / 2);
-        assertEquals(List.of("first"), had);
+        assertEquals(List.of("first"), acknowledged);
         network.cut(A, B);
-        a.bus.sendUrgently(B, number(1), () -> had.add("second"));
+        a.bus.sendUrgently(B, number(1), () -> acknowledged.add("second"));
         pass(1000);
-        assertEquals(List.of("first"), had);
+        assertEquals(List.of("first"), acknowledged);
         network.heal();
         pass(1000);
-        assertEquals(List.of("first", "second"), had);
+        assertEquals(List.of("first", "second"), acknowledged);
     }
 
     @Test

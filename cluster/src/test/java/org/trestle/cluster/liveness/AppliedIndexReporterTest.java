@@ -53,7 +53,7 @@ final class AppliedIndexReporterTest {
     @Test
     void reportsOnDemandButAlwaysToMembersThatNeverAsk() {
         assertEquals(List.of("2f 5", "3f 5"), reportsAt(5), "no member has requested a report yet");
-        wire.hear(ASKS, "wanted", 7);
+        wire.receive(ASKS, "wanted", 7);
         assertEquals(List.of("2f 6", "3f 6"), reportsAt(6));
         assertEquals(List.of("2f 7", "3f 7"), reportsAt(7));
         assertEquals(List.of("3f 8"), reportsAt(8));
@@ -65,20 +65,20 @@ final class AppliedIndexReporterTest {
 
     @Test
     void noReportIsPendingOnceAllRequestsAreAnswered() {
-        wire.hear(ASKS, "wanted", 5);
-        wire.hear(EARLIER, "wanted", 4);
+        wire.receive(ASKS, "wanted", 5);
+        wire.receive(EARLIER, "wanted", 4);
         assertEquals(
                 List.of("2f 5", "3f 5"), wire.received, "an index that is already applied is reported immediately");
         wire.received.clear();
         assertEquals(List.of(), reportsAt(6));
         assertFalse(news.hasPendingReports());
-        wire.hear(ASKS, "wanted", 9);
+        wire.receive(ASKS, "wanted", 9);
         assertTrue(news.hasPendingReports());
     }
 
     @Test
     void asksOnlyMembersThatMayBeBehind() {
-        wire.hear(ASKS, "applied", 12);
+        wire.receive(ASKS, "applied", 12);
         news.requestReports(12);
         assertEquals(List.of("3f 12"), wire.received);
     }
@@ -105,7 +105,7 @@ final class AppliedIndexReporterTest {
         private final Map<String, BiConsumer<NodeId, ByteBuf>> handlers = new HashMap<>();
         private final List<String> received = new ArrayList<>();
 
-        void hear(NodeId from, String subject, long index) {
+        void receive(NodeId from, String subject, long index) {
             Objects.requireNonNull(handlers.get(subject))
                     .accept(from, Unpooled.buffer().writeLong(index));
         }
@@ -147,7 +147,7 @@ final class AppliedIndexReporterTest {
         }
 
         @Override
-        public void addresses(Map<NodeId, NodeAddress> book) {}
+        public void addresses(Map<NodeId, NodeAddress> addresses) {}
 
         @Override
         public long lastHeard(NodeId node) {

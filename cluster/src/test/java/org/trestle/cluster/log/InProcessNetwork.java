@@ -148,7 +148,7 @@ public final class InProcessNetwork implements AutoCloseable {
                 new ConcurrentHashMap<>();
         private final Map<String, BiConsumer<NodeId, ByteBuf>> listeners = new ConcurrentHashMap<>();
         private final Set<Consumer<NodeId>> refused = new CopyOnWriteArraySet<>();
-        private final Map<NodeId, Long> heard = new ConcurrentHashMap<>();
+        private final Map<NodeId, Long> lastReceived = new ConcurrentHashMap<>();
         private volatile boolean dead;
 
         private Port(NodeId self) {
@@ -183,7 +183,7 @@ public final class InProcessNetwork implements AutoCloseable {
         }
 
         private void receive(NodeId from, String subject, byte[] body, CompletableFuture<byte[]> answer) {
-            heard.put(from, timers.nanos());
+            lastReceived.put(from, timers.nanos());
             BiFunction<NodeId, byte[], CompletionStage<byte[]>> handler = handlers.get(subject);
             if (handler == null) {
                 answer.completeExceptionally(new PeerException(PeerException.Kind.FAILED, "no handler"));
@@ -224,7 +224,7 @@ public final class InProcessNetwork implements AutoCloseable {
             deliver(self, to, () -> {
                 Port port = ports.get(to);
                 if (port != null && !port.dead && !dead) {
-                    port.heard.put(self, timers.nanos());
+                    port.lastReceived.put(self, timers.nanos());
                     BiConsumer<NodeId, ByteBuf> listener = port.listeners.get(subject);
                     if (listener != null) {
                         listener.accept(self, Unpooled.wrappedBuffer(received));
@@ -250,11 +250,11 @@ public final class InProcessNetwork implements AutoCloseable {
         }
 
         @Override
-        public void addresses(Map<NodeId, NodeAddress> book) {}
+        public void addresses(Map<NodeId, NodeAddress> addressBook) {}
 
         @Override
         public long lastHeard(NodeId node) {
-            Long at = heard.get(node);
+            Long at = lastReceived.get(node);
             return at == null ? 0 : at;
         }
 

@@ -56,12 +56,12 @@ public final class LogCluster implements AutoCloseable {
             return java.util.Objects.requireNonNull(tally, "not running");
         }
 
-        /** Submits {@code word} as a command, or fails if this node is not running. */
-        public CompletionStage<byte[]> logOrNothing(String word) {
+        /** Submits {@code command} as a command, or fails if this node is not running. */
+        public CompletionStage<byte[]> submitIfRunning(String command) {
             ReplicatedLog current = log;
             return current == null
                     ? CompletableFuture.failedFuture(new IllegalStateException("not running"))
-                    : current.submit(bytes(word));
+                    : current.submit(bytes(command));
         }
 
         public boolean alive() {

@@ -36,7 +36,7 @@ final class WriteLoad {
         }
         String word = prefix + number;
         Node node = running.get((int) (number % running.size()));
-        node.logOrNothing(word)
+        node.submitIfRunning(word)
                 .whenCompleteAsync(
                         (place, error) -> {
                             if (error == null) {

@@ -26,18 +26,18 @@ final class BootstrapIT {
     @TempDir
     Path data;
 
-    private final LoopbackCluster grounds = new LoopbackCluster();
+    private final LoopbackCluster loopback = new LoopbackCluster();
     private final NodeIdentity shared =
             NodeIdentity.create(new NodeId("0000000000000001"), ClusterCa.create(Instant.now()), Instant.now());
 
     @AfterEach
     void stop() {
-        grounds.close();
+        loopback.close();
     }
 
     /** Opens the node in a folder, and creates it if necessary. */
     private ClusterNode open(String folder, int number) throws Exception {
-        ClusterNode node = grounds.open(grounds.settings(data.resolve(folder), number));
+        ClusterNode node = loopback.open(loopback.settings(data.resolve(folder), number));
         node.services(() -> new TlsCredential(shared.key(), List.of(shared.certificate())));
         String pem = Base64.getMimeEncoder(64, new byte[] {'\n'})
                 .encodeToString(shared.certificate().getEncoded());
@@ -64,7 +64,7 @@ final class BootstrapIT {
         for (ClusterNode node : List.of(one, two, three, one)) {
             LoopbackCluster.await(node.form(ALL, words -> {}));
         }
-        grounds.agree(one, two, three);
+        loopback.agree(one, two, three);
         LoopbackCluster.put(one, "users", "alice");
 
         LoopbackCluster.await(one.close());
@@ -72,9 +72,9 @@ final class BootstrapIT {
         ClusterNode empty = open("n1-empty", 1);
         assertFalse(refusal(empty, ALL).isEmpty(), "node 2 has no quorum and admits no node");
         ClusterNode again = open("n3", 3);
-        grounds.until(() -> two.serving() ? "" : two.status().toString());
+        loopback.until(() -> two.serving() ? "" : two.status().toString());
         LoopbackCluster.await(empty.form(ALL, words -> {}));
-        grounds.agree(empty, two, again);
+        loopback.agree(empty, two, again);
         assertEquals("alice", LoopbackCluster.text(empty, "users", "alice"));
     }
 }

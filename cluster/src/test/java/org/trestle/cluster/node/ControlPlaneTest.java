@@ -29,7 +29,7 @@ final class ControlPlaneTest {
     @TempDir
     Path data;
 
-    private final LoopbackCluster grounds = new LoopbackCluster();
+    private final LoopbackCluster loopback = new LoopbackCluster();
     private final List<ClusterNode> nodes = new ArrayList<>();
     private final CompletableFuture<Void> released = new CompletableFuture<>();
     private final CountDownLatch fenced = new CountDownLatch(1);
@@ -37,12 +37,12 @@ final class ControlPlaneTest {
     @BeforeEach
     void formCluster() throws Exception {
         for (int number = 1; number <= 3; number++) {
-            nodes.add(grounds.open(grounds.settings(data.resolve("n" + number), number, LEASE)));
+            nodes.add(loopback.open(loopback.settings(data.resolve("n" + number), number, LEASE)));
         }
         LoopbackCluster.await(nodes.get(0).initialize(words -> {}));
         LoopbackCluster.join(nodes.get(1), nodes.get(0), true);
         LoopbackCluster.join(nodes.get(2), nodes.get(0), true);
-        grounds.agree(nodes.toArray(ClusterNode[]::new));
+        loopback.agree(nodes.toArray(ClusterNode[]::new));
         for (ClusterNode node : nodes) {
             node.onServing(serving -> {
                 if (!serving) {
@@ -55,12 +55,12 @@ final class ControlPlaneTest {
     @AfterEach
     void stop() {
         released.complete(null);
-        grounds.close();
+        loopback.close();
     }
 
     @Test
     void blockedClientLoopsFenceNoNode() throws Exception {
-        for (EventExecutor loop : grounds.clientLoops()) {
+        for (EventExecutor loop : loopback.clientLoops()) {
             loop.execute(released::join);
         }
 

@@ -20,8 +20,8 @@ final class LeaderTrackerTest {
 
     private final SimTimers timers = new SimTimers();
     private final List<Election> received = new ArrayList<>();
-    private boolean stoodStill;
-    private final LeaderTracker watch = new LeaderTracker(timers, ONE, () -> stoodStill, received::add);
+    private boolean paused;
+    private final LeaderTracker watch = new LeaderTracker(timers, ONE, () -> paused, received::add);
 
     private void see(NodeId leader, long term, long handedOver) {
         watch.update(
@@ -43,7 +43,7 @@ final class LeaderTrackerTest {
         timers.advance(Duration.ofMillis(5));
         see(TWO, 4, 3);
         see(ONE, 5, 3);
-        stoodStill = true;
+        paused = true;
         see(TWO, 6, 3);
         assertEquals(
                 List.of(

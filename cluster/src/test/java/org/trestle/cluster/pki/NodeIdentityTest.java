@@ -29,9 +29,9 @@ final class NodeIdentityTest {
     void isTheSameAfterSavingAndLoading() throws Exception {
         Path directory = root.resolve("cluster");
         NodeIdentity identity = NodeIdentity.create(NODE, ca, NOW);
-        assertFalse(NodeIdentity.present(directory));
+        assertFalse(NodeIdentity.exists(directory));
         identity.save(directory);
-        assertTrue(NodeIdentity.present(directory));
+        assertTrue(NodeIdentity.exists(directory));
 
         NodeIdentity loaded = NodeIdentity.load(directory);
         assertEquals(NODE, loaded.node());

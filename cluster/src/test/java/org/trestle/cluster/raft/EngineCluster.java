@@ -66,7 +66,7 @@ final class EngineCluster {
     private final Path root;
     private final LogTuning tuning;
     private final Map<Long, Long> common = AgreementCheckingMachine.common();
-    private final Map<NodeId, NodeAddress> book = new HashMap<>();
+    private final Map<NodeId, NodeAddress> addressBook = new HashMap<>();
     final Map<Integer, Node> nodes = new LinkedHashMap<>();
     /** Whether the cluster is idle, which slows heartbeats down. */
     boolean atRest;
@@ -86,9 +86,9 @@ final class EngineCluster {
         Node node = nodes.computeIfAbsent(number, each -> new Node(each, process, transport, ledger));
         node.process = process;
         node.ledger = ledger;
-        book.put(node.id, address);
+        addressBook.put(node.id, address);
         node.transport = transport;
-        nodes.values().forEach(each -> each.transport.addresses(book));
+        nodes.values().forEach(each -> each.transport.addresses(addressBook));
         SimWorld.process = process;
         AtomixEngine engine = new AtomixEngine(new AtomixEngine.Options(
                 SEGMENT,

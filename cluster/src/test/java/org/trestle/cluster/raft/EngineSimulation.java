@@ -232,10 +232,12 @@ public final class EngineSimulation {
         heal();
         serve("without " + away);
         Node writer = cluster.alive().get(0);
-        String much = "x".repeat(8000);
+        String largeCommand = "x".repeat(8000);
         for (int i = 0; i < 50; i++) {
             cluster.await(
-                    "a long command", writer.log().submit((++words + much).getBytes(StandardCharsets.UTF_8)), SOON);
+                    "a long command",
+                    writer.log().submit((++words + largeCommand).getBytes(StandardCharsets.UTF_8)),
+                    SOON);
         }
         cluster.timers.advance(Duration.ofSeconds(32));
         if (random.nextBoolean()) {

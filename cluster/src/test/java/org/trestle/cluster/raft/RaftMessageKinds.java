@@ -20,8 +20,8 @@ final class RaftMessageKinds {
             "KeepAliveRequest",
             RaftHandler.VOTERS,
             LeadershipTransfer.RELEASE,
-            LeadershipTransfer.STAND,
-            RaftHandler.HELLO);
+            LeadershipTransfer.START_ELECTION,
+            RaftHandler.MEMBER_STARTED);
 
     private RaftMessageKinds() {}
 

@@ -33,7 +33,7 @@ final class AvailabilityCheck {
         long now = cluster.timers().nanos();
         List<SimSessions> members = running.get();
         long together =
-                members.stream().filter(member -> hearsAll(member, members)).count();
+                members.stream().filter(member -> reachesAll(member, members)).count();
         if (together * 2 <= size || members.stream().anyMatch(SimSessions::serving)) {
             since = now;
         } else if (now - since > SOON.toNanos()) {
@@ -43,7 +43,7 @@ final class AvailabilityCheck {
         cluster.timers().after(LOOK, this::look);
     }
 
-    private boolean hearsAll(SimSessions member, List<SimSessions> others) {
+    private boolean reachesAll(SimSessions member, List<SimSessions> others) {
         SimNetwork network = cluster.network();
         return others.stream()
                 .allMatch(other -> network.reaches(member.node.id(), other.node.id())

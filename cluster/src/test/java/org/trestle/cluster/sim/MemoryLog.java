@@ -70,8 +70,8 @@ final class MemoryLog implements ReplicatedLog {
     private @Nullable NodeId leader;
     private long commit;
     private long electionDue;
-    private long leaderHeard;
-    private long quorumHeard;
+    private long lastLeaderContact;
+    private long quorumContactNanos;
     private boolean closed;
 
     MemoryLog(Setting setting, Random random, long process) {
@@ -86,8 +86,8 @@ final class MemoryLog implements ReplicatedLog {
 
     void start(LogEngine.Start start) {
         long now = setting.timers.nanos();
-        leaderHeard = now - setting.tuning.election().toNanos();
-        quorumHeard = leaderHeard;
+        lastLeaderContact = now - setting.tuning.election().toNanos();
+        quorumContactNanos = lastLeaderContact;
         applier.restore();
         commit = applier.applied();
         setting.transport.handle("log.vote", (from, body) -> now(MemoryWire.read(body, in -> votes.voted(from, in))));
@@ -176,7 +176,7 @@ final class MemoryLog implements ReplicatedLog {
         long now = setting.timers.nanos();
         if (part == Part.LEADER) {
             refreshQuorum();
-            if (now - quorumHeard > setting.tuning.election().toNanos()) {
+            if (now - quorumContactNanos > setting.tuning.election().toNanos()) {
                 follow(disk.term, null);
             } else {
                 members.promote();
@@ -187,7 +187,7 @@ final class MemoryLog implements ReplicatedLog {
         }
         if (part == Part.FOLLOWER
                 && leader != null
-                && now - leaderHeard > 2 * setting.tuning.election().toNanos()) {
+                && now - lastLeaderContact > 2 * setting.tuning.election().toNanos()) {
             leader = null;
             changed();
         }
@@ -207,7 +207,7 @@ final class MemoryLog implements ReplicatedLog {
             times.add(voter.equals(setting.self) ? now : peer == null ? 0 : peer.acknowledged);
         }
         times.sort(Comparator.reverseOrder());
-        quorumHeard = Math.max(quorumHeard, times.get(times.size() / 2));
+        quorumContactNanos = Math.max(quorumContactNanos, times.get(times.size() / 2));
     }
 
     // ---- elections
@@ -232,14 +232,14 @@ final class MemoryLog implements ReplicatedLog {
     /** Returns whether this node knows a live leader and therefore refuses votes. */
     boolean content() {
         long election = setting.tuning.election().toNanos();
-        return closed || part == Part.LEADER || nanos() - leaderHeard < election;
+        return closed || part == Part.LEADER || nanos() - lastLeaderContact < election;
     }
 
     void lead() {
         part = Part.LEADER;
         leader = setting.self;
         progress.clear();
-        quorumHeard = setting.timers.nanos();
+        quorumContactNanos = setting.timers.nanos();
         append(Kind.BEGIN, commands.request(), new byte[0], List.of());
         changed();
     }
@@ -297,7 +297,7 @@ final class MemoryLog implements ReplicatedLog {
         refreshQuorum();
         byte[] body = MemoryWire.write(out -> {
             out.writeLong(term);
-            out.writeLong(sent - quorumHeard);
+            out.writeLong(sent - quorumContactNanos);
             out.writeLong(whole ? disk.snapshotIndex : previous);
             out.writeLong(whole ? disk.snapshotTerm : disk.termAt(previous));
             out.writeLong(commit);
@@ -373,7 +373,7 @@ final class MemoryLog implements ReplicatedLog {
         if (closed || term < disk.term) {
             return acknowledgement(false, disk.lastIndex());
         }
-        heard(from, term, in.readLong());
+        onLeaderMessage(from, term, in.readLong());
         long previous = in.readLong();
         long previousTerm = in.readLong();
         long leaderCommit = in.readLong();
@@ -402,7 +402,7 @@ final class MemoryLog implements ReplicatedLog {
         if (closed || term < disk.term) {
             return acknowledgement(false, disk.lastIndex());
         }
-        heard(from, term, in.readLong());
+        onLeaderMessage(from, term, in.readLong());
         long index = in.readLong();
         long snapshotTerm = in.readLong();
         in.readLong();
@@ -415,12 +415,12 @@ final class MemoryLog implements ReplicatedLog {
         return acknowledgement(true, index);
     }
 
-    private void heard(NodeId from, long term, long quorumAge) {
+    private void onLeaderMessage(NodeId from, long term, long quorumAge) {
         if (term > disk.term || part != Part.FOLLOWER || !from.equals(leader)) {
             follow(term, from);
         }
-        leaderHeard = setting.timers.nanos();
-        quorumHeard = Math.max(quorumHeard, leaderHeard - quorumAge);
+        lastLeaderContact = setting.timers.nanos();
+        quorumContactNanos = Math.max(quorumContactNanos, lastLeaderContact - quorumAge);
         delayElection();
     }
 
@@ -470,7 +470,13 @@ final class MemoryLog implements ReplicatedLog {
     @Override
     public LogStatus status() {
         return new LogStatus(
-                part == Part.LEADER, disk.term, leader, commit, applier.applied(), quorumHeard, applier.members());
+                part == Part.LEADER,
+                disk.term,
+                leader,
+                commit,
+                applier.applied(),
+                quorumContactNanos,
+                applier.members());
     }
 
     private void changed() {

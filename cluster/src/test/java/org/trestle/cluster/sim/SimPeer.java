@@ -38,7 +38,7 @@ final class SimPeer implements PeerTransport {
     private final Set<NodeId> ended = new HashSet<>();
     private final Map<NodeId, Integer> inFlight = new HashMap<>();
     private final Map<NodeId, List<Runnable>> waiting = new HashMap<>();
-    private Map<NodeId, NodeAddress> book = Map.of();
+    private Map<NodeId, NodeAddress> addressBook = Map.of();
 
     SimPeer(SimNetwork network, SimProcess process, NodeId self, NodeAddress address) {
         this.network = network;
@@ -63,16 +63,16 @@ final class SimPeer implements PeerTransport {
     @Override
     public CompletionStage<byte[]> request(NodeId to, String subject, byte[] body, Duration timeout) {
         CompletableFuture<byte[]> answer = new CompletableFuture<>();
-        if (!book.containsKey(to)) {
+        if (!addressBook.containsKey(to)) {
             return fail(answer, Kind.UNREACHABLE, "no address of " + to);
         }
-        SimPeer peer = network.listening(to, book.get(to));
+        SimPeer peer = network.listening(to, addressBook.get(to));
         var deadline = process.after(timeout, () -> fail(answer, Kind.TIMEOUT, to + " did not answer"));
         answer.whenComplete((value, failure) -> deadline.cancel());
         if (peer == null || network.rejects(self, to)) {
             if (network.reaches(self, to) || network.rejects(self, to)) {
                 process.after(network.delay(), () -> {
-                    fail(answer, Kind.REFUSED, "nothing listens at " + book.get(to));
+                    fail(answer, Kind.REFUSED, "nothing listens at " + addressBook.get(to));
                     refused(to);
                 });
             }
@@ -85,7 +85,7 @@ final class SimPeer implements PeerTransport {
 
     private void answer(SimPeer from, String subject, byte[] body, CompletableFuture<byte[]> answer) {
         var handler = handlers.get(subject);
-        if (!book.containsKey(from.self)) {
+        if (!addressBook.containsKey(from.self)) {
             return; // Nodes outside the address book are ignored.
         }
         heard(from.self);
@@ -129,7 +129,7 @@ final class SimPeer implements PeerTransport {
     public boolean send(NodeId to, String subject, ByteBuf body) {
         byte[] sent = ByteBufUtil.getBytes(body);
         body.release();
-        SimPeer peer = network.listening(to, book.get(to));
+        SimPeer peer = network.listening(to, addressBook.get(to));
         if (peer == null || network.rejects(self, to) || inFlight.getOrDefault(to, 0) > 16 * SimNetwork.WRITABLE) {
             return false;
         }
@@ -140,15 +140,15 @@ final class SimPeer implements PeerTransport {
                 subject,
                 () -> {
                     arrived(to, sent.length);
-                    peer.told(this, subject, sent);
+                    peer.receiveOneWay(this, subject, sent);
                 },
                 () -> arrived(to, sent.length));
         return true;
     }
 
-    private void told(SimPeer from, String subject, byte[] body) {
+    private void receiveOneWay(SimPeer from, String subject, byte[] body) {
         var receiver = receivers.get(subject);
-        if (book.containsKey(from.self)) {
+        if (addressBook.containsKey(from.self)) {
             heard(from.self);
             if (receiver != null) {
                 ByteBuf buffer = Unpooled.wrappedBuffer(body);
@@ -179,7 +179,7 @@ final class SimPeer implements PeerTransport {
 
     @Override
     public void onWritable(NodeId to, Runnable task) {
-        if (writable(to) || network.listening(to, book.get(to)) == null) {
+        if (writable(to) || network.listening(to, addressBook.get(to)) == null) {
             process.after(Duration.ZERO, task);
         } else {
             waiting.computeIfAbsent(to, node -> new ArrayList<>()).add(task);
@@ -193,7 +193,7 @@ final class SimPeer implements PeerTransport {
 
     @Override
     public void addresses(Map<NodeId, NodeAddress> addresses) {
-        book = Map.copyOf(addresses);
+        addressBook = Map.copyOf(addresses);
     }
 
     @Override
@@ -220,15 +220,15 @@ final class SimPeer implements PeerTransport {
 
     private void heard(NodeId from) {
         heard.put(from, process.nanos());
-        if (network.listening(from, book.get(from)) != null) {
+        if (network.listening(from, addressBook.get(from)) != null) {
             ended.remove(from); // it has started again
         }
     }
 
     void refused(NodeId node) {
         process.execute(() -> {
-            if (book.containsKey(node)
-                    && (network.rejects(self, node) || network.listening(node, book.get(node)) == null)) {
+            if (addressBook.containsKey(node)
+                    && (network.rejects(self, node) || network.listening(node, addressBook.get(node)) == null)) {
                 release(node);
                 refusals.forEach(listener -> listener.accept(node));
             }

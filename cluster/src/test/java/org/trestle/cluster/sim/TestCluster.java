@@ -91,9 +91,9 @@ public final class TestCluster {
             order.add(id);
         }
         all = order.stream().map(this::node).toList();
-        Map<NodeId, NodeAddress> book = new HashMap<>();
-        nodes.values().forEach(each -> book.put(each.id(), each.address()));
-        nodes.values().forEach(each -> each.transport().addresses(book));
+        Map<NodeId, NodeAddress> addressBook = new HashMap<>();
+        nodes.values().forEach(each -> addressBook.put(each.id(), each.address()));
+        nodes.values().forEach(each -> each.transport().addresses(addressBook));
         engine.open(id, directory(id), start, node.transport(), node.machine(observer), TUNING, process)
                 .thenAccept(node::log);
         return node;

@@ -17,7 +17,7 @@ final class FeatureLevelTest {
     private final TestMachine machine = TestMachine.withTwoNodes();
 
     /** Records the level as a release with that level would. */
-    private void says(NodeId member, int level) {
+    private void recordLevel(NodeId member, int level) {
         Change.Builder change = Change.of();
         assertTrue(FeatureLevel.record(change, rows(), member, level));
         assertEquals(Status.APPLIED, machine.status(new Command.Write(change.build())));
@@ -31,9 +31,9 @@ final class FeatureLevelTest {
     @Test
     void theOldestMemberDeterminesTheLevel() {
         assertEquals(1, machine.state.level(), "members without a recorded level have level 1");
-        says(A, FeatureLevel.CURRENT + 2);
+        recordLevel(A, FeatureLevel.CURRENT + 2);
         assertEquals(1, machine.state.level());
-        says(B, FeatureLevel.CURRENT + 1);
+        recordLevel(B, FeatureLevel.CURRENT + 1);
         assertEquals(FeatureLevel.CURRENT + 1, machine.state.level());
         Change back = Objects.requireNonNull(machine.state.memberRowsChange(B, 50 << 20));
         assertEquals(Status.APPLIED, machine.status(new Command.Write(back)));

@@ -30,10 +30,10 @@ final class CallBackTest {
                             never,
                             never,
                             never,
-                            usual.guestBytes(),
-                            usual.guests(),
-                            usual.guestsPerMinute(),
-                            usual.guestTime()));
+                            usual.joinFrameBytes(),
+                            usual.joinConnections(),
+                            usual.joinsPerMinute(),
+                            usual.joinTime()));
             NettyTransport b = mesh.open(Mesh.B);
             a.addresses(Map.of(Mesh.B, Mesh.address(b)));
             until(() -> mesh.rejected(TransportMeters.Reason.NOT_A_MEMBER) >= 3);

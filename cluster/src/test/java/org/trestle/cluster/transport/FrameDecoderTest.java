@@ -19,11 +19,11 @@ final class FrameDecoderTest {
     private static final class Seen implements FrameSink {
         final List<String> frames = new ArrayList<>();
         final List<String> faults = new ArrayList<>();
-        int heard;
+        int activityCount;
 
         @Override
         public void bytesReceived() {
-            heard++;
+            activityCount++;
         }
 
         @Override
@@ -80,7 +80,7 @@ final class FrameDecoderTest {
             feed(new byte[] {next});
         }
         assertEquals(3, seen.frames.size());
-        assertEquals(three().length, seen.heard, "every received byte counts as activity");
+        assertEquals(three().length, seen.activityCount, "every received byte counts as activity");
     }
 
     @Test

@@ -14,7 +14,7 @@ final class InboundConnectionsTest {
     void closesThePeersOldestConnectionForItsNewest() {
         EmbeddedChannel[] channels = {new EmbeddedChannel(), new EmbeddedChannel(), new EmbeddedChannel()};
         for (EmbeddedChannel channel : channels) {
-            assertTrue(accepted.arrived(channel));
+            assertTrue(accepted.register(channel));
             accepted.authenticated(Mesh.A, channel);
         }
         assertFalse(channels[0].isOpen());
@@ -27,11 +27,11 @@ final class InboundConnectionsTest {
     @Test
     void limitsUnauthenticatedConnections() {
         EmbeddedChannel first = new EmbeddedChannel();
-        assertTrue(accepted.arrived(first));
-        assertTrue(accepted.arrived(new EmbeddedChannel()));
-        assertFalse(accepted.arrived(new EmbeddedChannel()));
-        accepted.left(null, first);
-        assertTrue(accepted.arrived(new EmbeddedChannel()));
+        assertTrue(accepted.register(first));
+        assertTrue(accepted.register(new EmbeddedChannel()));
+        assertFalse(accepted.register(new EmbeddedChannel()));
+        accepted.unregister(null, first);
+        assertTrue(accepted.register(new EmbeddedChannel()));
     }
 
     @Test
@@ -40,7 +40,7 @@ final class InboundConnectionsTest {
         EmbeddedChannel leaves = new EmbeddedChannel();
         accepted.authenticated(Mesh.A, stays);
         accepted.authenticated(Mesh.A, leaves);
-        accepted.left(Mesh.A, leaves);
+        accepted.unregister(Mesh.A, leaves);
         assertEquals(1, accepted.count(Mesh.A));
         accepted.close(Mesh.A);
         assertFalse(stays.isOpen());

@@ -80,7 +80,7 @@ final class JoiningNodeTest {
     @BeforeEach
     void open() throws Exception {
         a = mesh.open(A);
-        a.guests(policy);
+        a.joinAdmission(policy);
         a.handleJoinRequest("hello", (guest, body) -> CompletableFuture.completedFuture(body));
         a.handle("secret", (from, body) -> CompletableFuture.completedFuture(new byte[] {66}));
     }
@@ -342,7 +342,7 @@ final class JoiningNodeTest {
     void disconnectsBeyondTheConcurrencyLimit() throws Exception {
         policy.open = true;
         List<SSLSocket> present = new ArrayList<>();
-        for (int i = 0; i < TransportLimits.defaults().guests(); i++) {
+        for (int i = 0; i < TransportLimits.defaults().joinConnections(); i++) {
             SSLSocket guest = guestSocket(JoinKind.INVITED);
             guest.startHandshake();
             present.add(guest);
@@ -359,28 +359,28 @@ final class JoiningNodeTest {
     @Test
     void limitsRateAndDuration() throws Exception {
         RecordingTimers time = new RecordingTimers();
-        JoiningNodeAdmission desk = new JoiningNodeAdmission(time, TransportLimits.defaults());
-        for (int i = 0; i < TransportLimits.defaults().guests(); i++) {
-            assertTrue(desk.enter());
+        JoiningNodeAdmission admission = new JoiningNodeAdmission(time, TransportLimits.defaults());
+        for (int i = 0; i < TransportLimits.defaults().joinConnections(); i++) {
+            assertTrue(admission.enter());
         }
-        assertFalse(desk.enter(), "the concurrency limit is reached");
-        desk.leave();
-        for (int i = TransportLimits.defaults().guests();
-                i < TransportLimits.defaults().guestsPerMinute();
+        assertFalse(admission.enter(), "the concurrency limit is reached");
+        admission.leave();
+        for (int i = TransportLimits.defaults().joinConnections();
+                i < TransportLimits.defaults().joinsPerMinute();
                 i++) {
-            assertTrue(desk.enter());
-            desk.leave();
+            assertTrue(admission.enter());
+            admission.leave();
         }
-        assertFalse(desk.enter(), "the rate limit is reached");
+        assertFalse(admission.enter(), "the rate limit is reached");
         time.advance(Duration.ofSeconds(60));
-        assertTrue(desk.enter());
+        assertTrue(admission.enter());
 
         a = mesh.open(mesh.identity(A), time, TransportLimits.defaults());
-        a.guests(policy);
+        a.joinAdmission(policy);
         policy.open = true;
         try (SSLSocket silent = guestSocket(JoinKind.INVITED)) {
             silent.startHandshake();
-            time.advance(TransportLimits.defaults().guestTime());
+            time.advance(TransportLimits.defaults().joinTime());
             assertEquals(-1, silent.getInputStream().read());
         }
     }

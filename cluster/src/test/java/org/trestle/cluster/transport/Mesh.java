@@ -65,11 +65,11 @@ final class Mesh implements AutoCloseable {
      * know yet.
      */
     void introduce() {
-        Map<NodeId, NodeAddress> book = new LinkedHashMap<>();
-        nodes.forEach((node, transport) -> book.put(node, address(transport)));
+        Map<NodeId, NodeAddress> addressBook = new LinkedHashMap<>();
+        nodes.forEach((node, transport) -> addressBook.put(node, address(transport)));
         CompletableFuture<Void> received = new CompletableFuture<>();
         group.forEach(loop -> loop.execute(received::join));
-        nodes.values().forEach(transport -> transport.addresses(book));
+        nodes.values().forEach(transport -> transport.addresses(addressBook));
         received.complete(null);
     }
 

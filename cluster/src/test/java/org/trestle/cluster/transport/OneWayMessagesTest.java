@@ -162,11 +162,11 @@ final class OneWayMessagesTest {
             received.incrementAndGet();
         });
         await(b.startOnFreePort("127.0.0.1"));
-        Map<NodeId, NodeAddress> book = new HashMap<>();
-        book.put(A, Mesh.address(a));
-        book.put(B, Mesh.address(b));
-        b.addresses(book);
-        a.addresses(book);
+        Map<NodeId, NodeAddress> addressBook = new HashMap<>();
+        addressBook.put(A, Mesh.address(a));
+        addressBook.put(B, Mesh.address(b));
+        b.addresses(addressBook);
+        a.addresses(addressBook);
         EventLoop loop = mesh.group.next();
         await(ready(a, loop));
 

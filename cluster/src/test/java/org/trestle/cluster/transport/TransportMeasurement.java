@@ -37,17 +37,17 @@ public final class TransportMeasurement {
             NettyTransport a = node(mesh, Mesh.A, one);
             NettyTransport b = node(mesh, Mesh.B, two);
             b.handle("echo", (from, body) -> CompletableFuture.completedFuture(body));
-            Map<NodeId, NodeAddress> book = new HashMap<>();
-            book.put(Mesh.A, Mesh.address(a));
-            book.put(Mesh.B, Mesh.address(b));
-            a.addresses(book);
-            b.addresses(book);
+            Map<NodeId, NodeAddress> addressBook = new HashMap<>();
+            addressBook.put(Mesh.A, Mesh.address(a));
+            addressBook.put(Mesh.B, Mesh.address(b));
+            a.addresses(addressBook);
+            b.addresses(addressBook);
             Mesh.await(a.request(Mesh.B, "echo", new byte[100], LONG));
             for (int round = 0; round < 3; round++) {
                 roundTrips(a, 10_000);
                 pipelined(a, 200_000, 64);
-                tells(a, b, one.next(), 2_000_000, 200, 100);
-                tells(a, b, one.next(), 2_000_000, 200, 1);
+                measureOneWayMessages(a, b, one.next(), 2_000_000, 200, 100);
+                measureOneWayMessages(a, b, one.next(), 2_000_000, 200, 1);
             }
             Mesh.await(a.close());
             Mesh.await(b.close());
@@ -106,8 +106,8 @@ public final class TransportMeasurement {
         print(window + " requests in flight", count, begin, cpu);
     }
 
-    private static void tells(NettyTransport a, NettyTransport b, EventLoop loop, int count, int size, int perTurn)
-            throws Exception {
+    private static void measureOneWayMessages(
+            NettyTransport a, NettyTransport b, EventLoop loop, int count, int size, int perTurn) throws Exception {
         CountDownLatch done = new CountDownLatch(count);
         b.onMessage("bus", (from, body) -> done.countDown());
         AtomicInteger left = new AtomicInteger(count);

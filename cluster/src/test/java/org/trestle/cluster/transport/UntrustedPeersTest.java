@@ -200,13 +200,13 @@ final class UntrustedPeersTest {
         ByteBuf out = Unpooled.buffer();
         Frames.head(out, FrameKind.HELLO, "", 0, 2);
         out.writeByte(Frames.VERSION).writeByte(LinkRole.REQUESTS.code());
-        ByteBuf tell = Unpooled.buffer();
-        Frames.head(tell, FrameKind.TELL, "echo", 0, 0);
+        ByteBuf oneWayFrame = Unpooled.buffer();
+        Frames.head(oneWayFrame, FrameKind.TELL, "echo", 0, 0);
         try (socket) {
             socket.getOutputStream().write(ByteBufUtil.getBytes(out));
             byte[] greeting = socket.getInputStream().readNBytes(Frames.LENGTH + Frames.FIXED + 1);
             assertEquals(Frames.VERSION, greeting[greeting.length - 1]);
-            socket.getOutputStream().write(ByteBufUtil.getBytes(tell));
+            socket.getOutputStream().write(ByteBufUtil.getBytes(oneWayFrame));
             assertEquals(-1, socket.getInputStream().read());
         }
     }
@@ -224,10 +224,10 @@ final class UntrustedPeersTest {
                 usual.redialFirst(),
                 usual.redialMax(),
                 usual.silence(),
-                usual.guestBytes(),
-                usual.guests(),
-                usual.guestsPerMinute(),
-                usual.guestTime());
+                usual.joinFrameBytes(),
+                usual.joinConnections(),
+                usual.joinsPerMinute(),
+                usual.joinTime());
         RecordingTimers time = new RecordingTimers();
         NettyTransport c = mesh.open(mesh.identity(C), time, quick);
         try (Socket first = new Socket("127.0.0.1", c.port());

@@ -42,9 +42,9 @@ final class UnusualCertificates {
     static TlsCredential signed(ClusterCa ca, String uri, Date from, Date to, KeyPurposeId purpose) throws Exception {
         String pem = new String(ca.encode(), StandardCharsets.US_ASCII);
         String key = pem.substring(0, pem.indexOf("-----END")).replaceAll("-----.*-----|\\s", "");
-        PrivateKey authority = KeyFactory.getInstance("EC")
+        PrivateKey caKey = KeyFactory.getInstance("EC")
                 .generatePrivate(new PKCS8EncodedKeySpec(Base64.getDecoder().decode(key)));
-        return node(name(ca), authority, keys("EC", 256), uri, from, to, purpose);
+        return node(name(ca), caKey, keys("EC", 256), uri, from, to, purpose);
     }
 
     static TlsCredential node(

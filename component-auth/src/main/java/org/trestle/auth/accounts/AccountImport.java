@@ -64,7 +64,7 @@ final class AccountImport {
     }
 
     /** A batch of accounts from the file, with the keys of those that must be written. */
-    private record Batch(List<ImportFile.Entry> wanted, Map<String, ScramKeys> keys) {}
+    private record Batch(List<ImportFile.Entry> entries, Map<String, ScramKeys> keys) {}
 
     CompletionStage<ImportReport> run() {
         return from(0, derived(0))
@@ -78,7 +78,7 @@ final class AccountImport {
         }
         return ready.thenComposeAsync(
                 batch -> {
-                    int end = start + batch.wanted().size();
+                    int end = start + batch.entries().size();
                     CompletionStage<Batch> next = derived(end);
                     return commit(batch, 1)
                             .thenComposeAsync(
@@ -97,7 +97,7 @@ final class AccountImport {
                                 start,
                                 Math.min(start + BATCH_SIZE, file.entries().size())),
                 new ConcurrentHashMap<>());
-        return CompletableFuture.allOf(batch.wanted().stream()
+        return CompletableFuture.allOf(batch.entries().stream()
                         .map(account -> CompletableFuture.runAsync(() -> derive(account, batch.keys()), workers))
                         .toArray(CompletableFuture[]::new))
                 .thenApply(all -> batch);
@@ -185,12 +185,12 @@ final class AccountImport {
     private void count(Batch batch, int nowAdded, int nowUpdated) {
         added += nowAdded;
         updated += nowUpdated;
-        unchanged += batch.wanted().size() - nowAdded - nowUpdated;
+        unchanged += batch.entries().size() - nowAdded - nowUpdated;
     }
 
     private ImportReport report() {
-        int left = file.entries().size() - added - updated - unchanged;
-        return new ImportReport(added, updated, unchanged, file.refused(), left, file.errors());
+        int remaining = file.entries().size() - added - updated - unchanged;
+        return new ImportReport(added, updated, unchanged, file.refused(), remaining, file.errors());
     }
 
     private static CompletionStage<Void> tooBusy(@Nullable String conflict) {

@@ -65,8 +65,8 @@ record ImportFile(AccountColumns columns, List<Entry> entries, List<LineError> i
                         throw new IllegalArgumentException("the same user as in line " + earlier);
                     }
                     entries.add(account);
-                } catch (IllegalArgumentException wrong) {
-                    errors.add(new LineError(row.line(), String.valueOf(wrong.getMessage())));
+                } catch (IllegalArgumentException invalidField) {
+                    errors.add(new LineError(row.line(), String.valueOf(invalidField.getMessage())));
                 }
             }
         }

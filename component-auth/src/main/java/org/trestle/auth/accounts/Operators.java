@@ -58,7 +58,7 @@ public final class Operators implements Credentials {
 
     /** Replaces the password of an existing account. */
     public CompletionStage<Void> passwd(String name, String password) {
-        return present(
+        return withExistingRow(
                 name,
                 row -> TableAccounts.keys(derivation, password)
                         .thenCompose(keys -> written(Change.of()
@@ -67,7 +67,7 @@ public final class Operators implements Credentials {
     }
 
     public CompletionStage<Void> del(String name) {
-        return present(
+        return withExistingRow(
                 name,
                 row -> written(Change.of()
                         .delete(TABLE, row.key(), row.version())
@@ -118,7 +118,7 @@ public final class Operators implements Credentials {
         }
     }
 
-    private CompletionStage<Void> present(String name, Function<Row, CompletionStage<Void>> work) {
+    private CompletionStage<Void> withExistingRow(String name, Function<Row, CompletionStage<Void>> work) {
         return named(name, key -> {
             Row row = tables.get(TABLE, key);
             return row == null

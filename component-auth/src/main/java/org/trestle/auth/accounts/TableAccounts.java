@@ -88,7 +88,7 @@ public final class TableAccounts implements Accounts, Credentials {
                 : failed("the expiry of a guest is in the past: " + expiry);
     }
 
-    private CompletionStage<Account> add(String jid, String password, boolean admin, AccountStatus standing) {
+    private CompletionStage<Account> add(String jid, String password, boolean admin, AccountStatus accountStatus) {
         String key;
         String prepared;
         try {
@@ -105,9 +105,9 @@ public final class TableAccounts implements Accounts, Credentials {
                         .prepare(List.of(key))
                         .thenCompose(clean -> accountData.deleteExcess(key))
                         .thenCompose(leftovers ->
-                                tables.commit(added(key, new AccountRow(admin, keys), standing, leftovers))))
+                                tables.commit(added(key, new AccountRow(admin, keys), accountStatus, leftovers))))
                 .thenCompose(outcome -> outcome.applied()
-                        ? awaitAppliedEverywhere(new Account(key, admin, standing))
+                        ? awaitAppliedEverywhere(new Account(key, admin, accountStatus))
                         : failed(ErrorCategory.CONFLICT, existsAlready(key)));
     }
 
@@ -115,11 +115,11 @@ public final class TableAccounts implements Accounts, Credentials {
      * Builds the change that adds an account. It also deletes leftover rows of a former account with the same name, so
      * that the new account does not inherit them.
      */
-    private Change added(String key, AccountRow account, AccountStatus standing, List<Row> leftovers) {
+    private Change added(String key, AccountRow account, AccountStatus accountStatus, List<Row> leftovers) {
         Change.Builder change = Change.of().put(TABLE, key, account.encode(), Change.ABSENT);
         DeletedNames.requireClean(change, key);
         AlternatePasswordKeys.write(change, key, account.keys(), tables);
-        boolean ordinary = standing.equals(AccountStatus.DEFAULT);
+        boolean ordinary = accountStatus.equals(AccountStatus.DEFAULT);
         for (Row owned : leftovers) {
             if (!owned.table().equals(AlternatePasswordKeys.TABLE)
                     && (ordinary || !owned.table().equals(AccountStatus.TABLE))) {
@@ -127,7 +127,7 @@ public final class TableAccounts implements Accounts, Credentials {
             }
         }
         if (!ordinary) {
-            change.put(AccountStatus.TABLE, key, standing.encode());
+            change.put(AccountStatus.TABLE, key, accountStatus.encode());
         }
         return change.build();
     }
@@ -162,9 +162,9 @@ public final class TableAccounts implements Accounts, Credentials {
 
     private CompletionStage<Void> updateStatus(Row account, UnaryOperator<AccountStatus> change) {
         String key = account.key();
-        Row standing = tables.get(AccountStatus.TABLE, key);
-        AccountStatus changed = change.apply(AccountStatus.decode(standing));
-        long expected = standing == null ? Change.ABSENT : standing.version();
+        Row accountStatus = tables.get(AccountStatus.TABLE, key);
+        AccountStatus changed = change.apply(AccountStatus.decode(accountStatus));
+        long expected = accountStatus == null ? Change.ABSENT : accountStatus.version();
         if (!changed.equals(AccountStatus.DEFAULT)) {
             return written(
                     key,
@@ -172,7 +172,7 @@ public final class TableAccounts implements Accounts, Credentials {
                             .put(AccountStatus.TABLE, key, changed.encode(), expected)
                             .build());
         }
-        return standing == null
+        return accountStatus == null
                 ? CompletableFuture.completedFuture(null)
                 : written(
                         key,
@@ -239,10 +239,10 @@ public final class TableAccounts implements Accounts, Credentials {
     @Override
     public @Nullable BlockedAccount blocked(String jid) {
         Row row = tables.get(TABLE, jid);
-        AccountStatus standing = status(jid);
-        return row == null || !standing.isBlocked(clock.instant())
+        AccountStatus accountStatus = status(jid);
+        return row == null || !accountStatus.isBlocked(clock.instant())
                 ? null
-                : new BlockedAccount(keys(row), standing.disabled() ? BlockReason.DISABLED : BlockReason.EXPIRED);
+                : new BlockedAccount(keys(row), accountStatus.disabled() ? BlockReason.DISABLED : BlockReason.EXPIRED);
     }
 
     @Override
@@ -272,8 +272,8 @@ public final class TableAccounts implements Accounts, Credentials {
             return new AccountImport(
                             tables, deletedNames, derivation, ImportFile.read(file, domains), passwords, shouldContinue)
                     .run();
-        } catch (AccountException unclear) {
-            return CompletableFuture.failedFuture(unclear);
+        } catch (AccountException invalidFile) {
+            return CompletableFuture.failedFuture(invalidFile);
         }
     }
 

@@ -31,11 +31,11 @@ final class FailureCounts {
             new AtomicReference<>(new Generations(new ConcurrentHashMap<>(), new ConcurrentHashMap<>()));
     private final LongAdder evicted = new LongAdder();
 
-    private record Generations(ConcurrentHashMap<String, Long> present, ConcurrentHashMap<String, Long> former) {
+    private record Generations(ConcurrentHashMap<String, Long> current, ConcurrentHashMap<String, Long> previous) {
         @Nullable
         Long get(String key) {
-            Long found = present.get(key);
-            return found == null ? former.get(key) : found;
+            Long found = current.get(key);
+            return found == null ? previous.get(key) : found;
         }
     }
 
@@ -56,8 +56,8 @@ final class FailureCounts {
         String key = key(name);
         Generations all = roomFor(key);
         boolean[] counted = {false};
-        all.present().compute(key, (same, present) -> {
-            Long clear = present == null ? all.former().get(key) : present;
+        all.current().compute(key, (same, current) -> {
+            Long clear = current == null ? all.previous().get(key) : current;
             counted[0] = clear == null || failures(clear, now) < allowed;
             if (!counted[0]) {
                 return clear;
@@ -71,14 +71,14 @@ final class FailureCounts {
     void remove(String name, long now) {
         String key = key(name);
         Generations all = generations();
-        all.present().computeIfPresent(key, (same, clear) -> clear - recovery - now <= 0 ? null : clear - recovery);
+        all.current().computeIfPresent(key, (same, clear) -> clear - recovery - now <= 0 ? null : clear - recovery);
     }
 
     void clear(String name) {
         String key = key(name);
         Generations all = generations();
-        all.present().remove(key);
-        all.former().remove(key);
+        all.current().remove(key);
+        all.previous().remove(key);
     }
 
     /** Returns the number of keys that were evicted because there were too many. */
@@ -88,18 +88,18 @@ final class FailureCounts {
 
     /** Returns the current number of failures, rounded up. */
     private long failures(long clear, long now) {
-        long left = clear - now;
-        return left <= 0 ? 0 : (left + recovery - 1) / recovery;
+        long remainingNanos = clear - now;
+        return remainingNanos <= 0 ? 0 : (remainingNanos + recovery - 1) / recovery;
     }
 
     private Generations roomFor(String key) {
         Generations all = generations();
-        if (all.present().size() < maxKeys / 2 || all.present().containsKey(key)) {
+        if (all.current().size() < maxKeys / 2 || all.current().containsKey(key)) {
             return all;
         }
-        Generations next = new Generations(new ConcurrentHashMap<>(), all.present());
+        Generations next = new Generations(new ConcurrentHashMap<>(), all.current());
         if (generations.compareAndSet(all, next)) {
-            evicted.add(all.former().size());
+            evicted.add(all.previous().size());
         }
         return generations();
     }

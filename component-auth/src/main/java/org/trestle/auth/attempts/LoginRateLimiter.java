@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * ones, so that the limits do not reveal which accounts exist. Thread-safe.
  */
 public final class LoginRateLimiter {
-    private static final int SINGLE = 1;
+    private static final int FAILURES_WHILE_UNDER_ATTACK = 1;
 
     /**
      * The failure limit for all clients of one edge proxy together, as a multiple of the limit for one address. An edge
@@ -97,15 +97,17 @@ public final class LoginRateLimiter {
                 refusedAddresses.increment();
                 return false;
             }
-            boolean guessedAt = !accounts.below(jid, limits.perAccount().failures(), now);
-            int free = guessedAt ? SINGLE : limits.perAccountAndAddress().failures();
-            String both = address + " " + jid;
-            if (!pairs.add(both, free, now)) {
+            boolean underAttack = !accounts.below(jid, limits.perAccount().failures(), now);
+            int allowedFailures = underAttack
+                    ? FAILURES_WHILE_UNDER_ATTACK
+                    : limits.perAccountAndAddress().failures();
+            String pairKey = address + " " + jid;
+            if (!pairs.add(pairKey, allowedFailures, now)) {
                 refusedAccounts.increment();
                 return false;
             }
             account = jid;
-            pair = both;
+            pair = pairKey;
             return true;
         }
 

@@ -25,10 +25,10 @@ final class SecretFingerprint {
         if (KNOWN.size() > 2 * TableCallBridges.MAX_CALL_BRIDGES) {
             KNOWN.clear();
         }
-        return KNOWN.computeIfAbsent(secret.reveal(), SecretFingerprint::make);
+        return KNOWN.computeIfAbsent(secret.reveal(), SecretFingerprint::compute);
     }
 
-    private static String make(String secret) {
+    private static String compute(String secret) {
         try {
             byte[] print = SecretKeyFactory.getInstance("PBKDF2WithHmacSHA256")
                     .generateSecret(new PBEKeySpec(secret.toCharArray(), SALT, ITERATIONS, BITS))

@@ -58,15 +58,15 @@ public final class TableCallBridges implements CallBridges {
 
     @Override
     public HandshakeResult check(String name, String streamId, String digestHex) {
-        String wanted = shortened(name).toLowerCase(Locale.ROOT);
+        String requestedName = shortened(name).toLowerCase(Locale.ROOT);
         byte[] digest = digest(digestHex);
-        CallBridge known = find(wanted);
+        CallBridge known = find(requestedName);
         if (known != null && MessageDigest.isEqual(handshake(streamId, known.secret()), digest)) {
             return new HandshakeResult.Accepted(known.name());
         }
         CallBridge owner = ownerOf(streamId, digest);
         if (known == null) {
-            return new HandshakeResult.Unknown(wanted, owner == null ? null : owner.name());
+            return new HandshakeResult.Unknown(requestedName, owner == null ? null : owner.name());
         }
         return new HandshakeResult.WrongSecret(
                 known.name(),
@@ -88,8 +88,8 @@ public final class TableCallBridges implements CallBridges {
     @Override
     public CompletionStage<CallBridge> replaceSecret(String name, Secret secret) {
         String key = name.toLowerCase(Locale.ROOT);
-        CallBridge present = find(key);
-        if (present == null || present.secret().equals(secret)) {
+        CallBridge stored = find(key);
+        if (stored == null || stored.secret().equals(secret)) {
             return addSecret(name, secret);
         }
         return tables.commit(Change.of().put(TABLE, key, encoded(secret)).build())

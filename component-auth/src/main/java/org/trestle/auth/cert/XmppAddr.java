@@ -23,12 +23,12 @@ final class XmppAddr {
 
     /** Returns the address, or null if the name is of another type or malformed. */
     static @Nullable String read(byte[] otherName) {
-        ByteBuffer whole = ByteBuffer.wrap(otherName);
+        ByteBuffer encoded = ByteBuffer.wrap(otherName);
         // The JDK returns the sequence either with the general name tag [0] or with its own tag.
-        ByteBuffer sequence = content(whole, SEQUENCE);
+        ByteBuffer sequence = content(encoded, SEQUENCE);
         if (sequence == null) {
-            whole.rewind();
-            sequence = content(whole, VALUE);
+            encoded.rewind();
+            sequence = content(encoded, VALUE);
         }
         ByteBuffer id = sequence == null ? null : content(sequence, OBJECT_IDENTIFIER);
         if (id == null || sequence == null || !Arrays.equals(octets(id), ID)) {
@@ -37,9 +37,9 @@ final class XmppAddr {
         ByteBuffer value = content(sequence, VALUE);
         // Some JDK versions omit the value's tag, and others repeat it.
         ByteBuffer inner = value == null ? sequence : value;
-        ByteBuffer again =
+        ByteBuffer unwrapped =
                 inner.hasRemaining() && (inner.get(inner.position()) & 0xff) == VALUE ? content(inner, VALUE) : inner;
-        ByteBuffer text = again == null ? null : content(again, UTF8_STRING);
+        ByteBuffer text = unwrapped == null ? null : content(unwrapped, UTF8_STRING);
         return text == null ? null : utf8(text);
     }
 

@@ -52,15 +52,15 @@ public record CsvTable(List<String> heading, List<CsvRow> rows) {
         return rows;
     }
 
-    /** Parses a file. A row is the header if it contains one name from each set in {@code wanted}. */
-    public static CsvTable read(byte[] file, List<Set<String>> wanted) {
+    /** Parses a file. A row is the header if it contains one name from each set in {@code requiredNames}. */
+    public static CsvTable read(byte[] file, List<Set<String>> requiredNames) {
         List<CsvRow> rows = parse(file);
         for (int i = 0; i < Math.min(rows.size(), MAX_ROWS_ABOVE_HEADER); i++) {
             List<String> names = ColumnNames.of(rows.get(i));
             if (rows.get(i).fields().stream().anyMatch(CsvTable::isAddress)) {
                 break;
             }
-            if (wanted.stream().allMatch(aliases -> names.stream().anyMatch(aliases::contains))) {
+            if (requiredNames.stream().allMatch(aliases -> names.stream().anyMatch(aliases::contains))) {
                 return new CsvTable(names, rows.subList(i + 1, rows.size()));
             }
         }

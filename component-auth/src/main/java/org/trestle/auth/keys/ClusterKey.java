@@ -25,7 +25,7 @@ public final class ClusterKey {
     private final Tables tables;
     private final SecureRandom random;
     private final byte[] interim = new byte[OCTETS];
-    private final AtomicBoolean making = new AtomicBoolean();
+    private final AtomicBoolean creating = new AtomicBoolean();
 
     public ClusterKey(Tables tables, SecureRandom random) {
         this.tables = tables;
@@ -66,8 +66,8 @@ public final class ClusterKey {
     }
 
     private void begin() {
-        if (making.compareAndSet(false, true)) {
-            ensure().whenComplete((done, failure) -> making.set(false));
+        if (creating.compareAndSet(false, true)) {
+            ensure().whenComplete((done, failure) -> creating.set(false));
         }
     }
 }

@@ -130,9 +130,9 @@ public final class Prepared {
         return prepared;
     }
 
-    private static String limited(String text, String what) {
+    private static String limited(String text, String subject) {
         if (text.getBytes(StandardCharsets.UTF_8).length > LIMIT_OCTETS) {
-            throw new IllegalArgumentException("the " + what + " is longer than " + LIMIT_OCTETS + " octets");
+            throw new IllegalArgumentException("the " + subject + " is longer than " + LIMIT_OCTETS + " octets");
         }
         return text;
     }

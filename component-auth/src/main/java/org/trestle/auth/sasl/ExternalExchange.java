@@ -48,15 +48,17 @@ final class ExternalExchange implements SaslExchange {
     private SaslStep step(byte[] response) {
         List<String> existing = accounts.stream().filter(this::exists).toList();
         if (response.length > 0) {
-            String wanted = jid(response);
-            if (wanted == null || !accounts.contains(wanted)) {
+            String requestedJid = jid(response);
+            if (requestedJid == null || !accounts.contains(requestedJid)) {
                 return failure(LoginRefusal.OTHER_IDENTITY, "the certificate does not identify that account");
             }
-            existing = existing.stream().filter(wanted::equals).toList();
+            existing = existing.stream().filter(requestedJid::equals).toList();
         }
         if (existing.isEmpty()) {
-            SaslStep barred = accounts.size() == 1 ? barred(accounts.get(0)) : null;
-            return barred != null ? barred : failure(LoginRefusal.CERTIFICATE, LoginRefusal.CERTIFICATE.peerText());
+            SaslStep blockedFailure = accounts.size() == 1 ? blockedFailure(accounts.get(0)) : null;
+            return blockedFailure != null
+                    ? blockedFailure
+                    : failure(LoginRefusal.CERTIFICATE, LoginRefusal.CERTIFICATE.peerText());
         }
         if (existing.size() > 1) {
             return failure(
@@ -75,7 +77,7 @@ final class ExternalExchange implements SaslExchange {
         }
     }
 
-    private @Nullable SaslStep barred(String jid) {
+    private @Nullable SaslStep blockedFailure(String jid) {
         Credentials.BlockedAccount closed;
         try {
             closed = credentials.blocked(jid);

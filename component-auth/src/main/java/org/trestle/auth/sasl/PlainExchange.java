@@ -17,7 +17,7 @@ final class PlainExchange implements SaslExchange {
     private final String domain;
     private final PasswordCheck check;
     private final LoginRateLimiter.Attempt attempt;
-    private boolean asked;
+    private boolean challengeSent;
     private boolean over;
 
     PlainExchange(String domain, PasswordCheck check, LoginRateLimiter.Attempt attempt) {
@@ -31,8 +31,8 @@ final class PlainExchange implements SaslExchange {
         if (over) {
             return failed(LoginRefusal.MALFORMED, "this exchange is over; begin a new one");
         }
-        if (response.length == 0 && !asked) {
-            asked = true;
+        if (response.length == 0 && !challengeSent) {
+            challengeSent = true;
             return CompletableFuture.completedFuture(new SaslStep.Challenge(new byte[0]));
         }
         over = true;

@@ -83,23 +83,23 @@ public final class ScramServer {
     /** Handles the client-final-message. */
     public ScramReply last(byte[] message) {
         ClientFinal parsed = ClientFinal.parse(message);
-        ClientFirst begun = opening;
+        ClientFirst clientFirst = opening;
         ScramKey expected = key;
         ScramKey other = otherKey;
         opening = null;
-        if (parsed == null || begun == null || expected == null || other == null) {
+        if (parsed == null || clientFirst == null || expected == null || other == null) {
             return malformed(
                     "malformed client-final-message for " + parameters.hash().mechanism());
         }
-        if (!parsed.nonce().equals(begun.nonce() + parameters.nonce())) {
+        if (!parsed.nonce().equals(clientFirst.nonce() + parameters.nonce())) {
             return unbound("the nonce is not the one of this exchange");
         }
-        byte[] binding = expectedBinding(begun);
+        byte[] binding = expectedBinding(clientFirst);
         if (binding == null || !MessageDigest.isEqual(parsed.binding(), binding)) {
             return unbound("the channel binding does not match: something between you and this server terminates TLS");
         }
         byte[] authMessage =
-                (begun.bare() + "," + serverFirst + "," + parsed.withoutProof()).getBytes(StandardCharsets.UTF_8);
+                (clientFirst.bare() + "," + serverFirst + "," + parsed.withoutProof()).getBytes(StandardCharsets.UTF_8);
         boolean fits = proves(expected, authMessage, parsed.proof());
         boolean fitsOther = proves(other, authMessage, parsed.proof());
         if (!known || !(fits || fitsOther)) {
@@ -172,9 +172,9 @@ public final class ScramServer {
      * Returns the GS2 header, followed by the channel binding data if the client uses it. Returns null if that data is
      * unavailable.
      */
-    private byte @Nullable [] expectedBinding(ClientFirst begun) {
-        byte[] header = begun.gs2Header().getBytes(StandardCharsets.UTF_8);
-        String type = begun.bindingType();
+    private byte @Nullable [] expectedBinding(ClientFirst clientFirst) {
+        byte[] header = clientFirst.gs2Header().getBytes(StandardCharsets.UTF_8);
+        String type = clientFirst.bindingType();
         if (type == null) {
             return header;
         }

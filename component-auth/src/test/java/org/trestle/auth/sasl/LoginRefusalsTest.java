@@ -139,12 +139,12 @@ final class LoginRefusalsTest extends MechanismsHarness {
                 assertEquals(shape(known.get(i)), shape(unknown.get(i)));
             }
         }
-        assertEquals(told(plain("\0alice\0wrong")), told(plain("\0nobody\0wrong")));
-        assertEquals(told(plain("bob@trestle.test\0alice\0x")), told(plain("bob@trestle.test\0nobody\0x")));
+        assertEquals(sentToPeer(plain("\0alice\0wrong")), sentToPeer(plain("\0nobody\0wrong")));
+        assertEquals(sentToPeer(plain("bob@trestle.test\0alice\0x")), sentToPeer(plain("bob@trestle.test\0nobody\0x")));
     }
 
     /** Returns the part of the failure that is sent to the peer. */
-    private static String told(SaslStep step) {
+    private static String sentToPeer(SaslStep step) {
         Failure failure = assertInstanceOf(Failure.class, step);
         return failure.condition() + ": " + failure.text();
     }
@@ -196,7 +196,7 @@ final class LoginRefusalsTest extends MechanismsHarness {
                 "c=biws,r=" + nonce + ",p="
                         + Base64.getEncoder()
                                 .encodeToString(new byte[name.endsWith("-1") ? 20 : name.endsWith("256") ? 32 : 64]));
-        return List.of(challenge, told(last));
+        return List.of(challenge, sentToPeer(last));
     }
 
     /** Returns the text without its random parts. */

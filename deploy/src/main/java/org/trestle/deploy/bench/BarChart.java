@@ -70,7 +70,7 @@ final class BarChart {
             legend(results.heading(server), new Picture.Bar(MARGIN, y, BAR, BAR, color(server)));
         }
         boolean targets = results.rows().stream()
-                .flatMap(row -> row.targets().stream().filter(aim -> isDrawn(row, aim)))
+                .flatMap(row -> row.targets().stream().filter(target -> isDrawn(row, target)))
                 .findAny()
                 .isPresent();
         if (targets) {
@@ -120,9 +120,9 @@ final class BarChart {
             int width = (int) Math.max(1, Math.round(scale * median.value()));
             shapes.add(new Picture.Bar(barsBegin, y, width, BAR, color(server)));
             row.targets().stream()
-                    .filter(aim -> aim.server().equals(server) && isDrawn(row, aim))
-                    .forEach(aim -> shapes.add(new Picture.Stroke(
-                            barsBegin + scale * aim.limit(row).orElse(0), y - RISE, BAR + 2 * RISE)));
+                    .filter(target -> target.server().equals(server) && isDrawn(row, target))
+                    .forEach(target -> shapes.add(new Picture.Stroke(
+                            barsBegin + scale * target.limit(row).orElse(0), y - RISE, BAR + 2 * RISE)));
         }
         y += PITCH;
     }
@@ -133,11 +133,11 @@ final class BarChart {
      */
     private int color(String server) {
         List<String> servers = results.servers();
-        int place = servers.indexOf(server);
-        if (place == 0 || server.startsWith(servers.get(0))) {
-            return Math.min(place, 1);
+        int position = servers.indexOf(server);
+        if (position == 0 || server.startsWith(servers.get(0))) {
+            return Math.min(position, 1);
         }
-        int otherProducts = (int) servers.subList(0, place).stream()
+        int otherProducts = (int) servers.subList(0, position).stream()
                 .filter(other -> !other.startsWith(servers.get(0)))
                 .count();
         return 2 + otherProducts % (Picture.COLORS - 2);
@@ -150,26 +150,27 @@ final class BarChart {
             Workload.Sample median = row.median(server);
             maxValue = Math.max(maxValue, median == null ? 0 : median.value());
         }
-        for (PerformanceTarget aim : row.targets()) {
-            maxValue = Math.max(maxValue, isDrawn(row, aim) ? aim.limit(row).orElse(0) : 0);
+        for (PerformanceTarget target : row.targets()) {
+            maxValue =
+                    Math.max(maxValue, isDrawn(row, target) ? target.limit(row).orElse(0) : 0);
         }
         return maxValue;
     }
 
-    private static boolean isDrawn(Results.Row row, PerformanceTarget aim) {
-        return aim.isMet(row).isPresent();
+    private static boolean isDrawn(Results.Row row, PerformanceTarget target) {
+        return target.isMet(row).isPresent();
     }
 
     /** Describes the targets of a row, with the server names if there are several. */
     private static String targets(Results.Row row) {
         StringBuilder words = new StringBuilder();
         List<PerformanceTarget> drawn =
-                row.targets().stream().filter(aim -> isDrawn(row, aim)).toList();
-        for (PerformanceTarget aim : drawn) {
-            OptionalDouble limit = aim.limit(row);
-            words.append("; ").append(drawn.size() > 1 ? aim.server() + " " : "");
+                row.targets().stream().filter(target -> isDrawn(row, target)).toList();
+        for (PerformanceTarget target : drawn) {
+            OptionalDouble limit = target.limit(row);
+            words.append("; ").append(drawn.size() > 1 ? target.server() + " " : "");
             words.append("at most ").append(Results.number(limit.orElse(0)));
-            words.append(aim.isMet(row).orElse(false) ? ": met" : ": missed");
+            words.append(target.isMet(row).orElse(false) ? ": met" : ": missed");
         }
         return words.toString();
     }

@@ -58,16 +58,16 @@ public record PerformanceTarget(String server, double share, List<String> others
         if (measured == null || limit.isEmpty() || met.isEmpty()) {
             return "";
         }
-        String words = Results.number(limit.getAsDouble());
+        String text = Results.number(limit.getAsDouble());
         if (!others.isEmpty()) {
             double times = measured.value() * share / limit.getAsDouble();
-            words += String.format(
+            text += String.format(
                     Locale.ROOT,
                     " (%s × %s; measured %.2f ×)",
                     share,
                     others.size() > 1 ? "the best of " + String.join(", ", others) : others.get(0),
                     times);
         }
-        return words + (met.get() ? ": met" : ": **missed**");
+        return text + (met.get() ? ": met" : ": **missed**");
     }
 }

@@ -117,11 +117,11 @@ public record Picture(String title, int width, int height, List<Shape> shapes) {
             return rect("halo", REACH) + rect("aim", HALF);
         }
 
-        private String rect(String look, double half) {
+        private String rect(String cssClass, double half) {
             return String.format(
                     Locale.ROOT,
                     "<rect class='%s' x='%.1f' y='%d' width='%.1f' height='%d'/>\n",
-                    look,
+                    cssClass,
                     middle - half,
                     y,
                     2 * half,

@@ -45,8 +45,8 @@ public final class Results {
             return String.join(
                     "<br>",
                     targets.stream()
-                            .map(aim -> aim.verdict(this))
-                            .filter(words -> !words.isEmpty())
+                            .map(target -> target.verdict(this))
+                            .filter(description -> !description.isEmpty())
                             .toList());
         }
     }
@@ -88,12 +88,12 @@ public final class Results {
      * @param range whether the minimum and maximum are shown too
      */
     public static String describeRounds(int rounds, boolean range) {
-        String words = switch (rounds) {
+        String description = switch (rounds) {
             case 1 -> "One round";
             case 2 -> "The worse of 2 rounds";
             default -> "Median of " + rounds + " rounds" + (rounds % 2 == 0 ? ", using the worse middle value" : "");
         };
-        return words + (range && rounds > 1 ? " (range in parentheses)" : "");
+        return description + (range && rounds > 1 ? " (range in parentheses)" : "");
     }
 
     void add(BenchmarkServer server, Workload<?> workload, Workload.Sample sample) {

@@ -29,8 +29,8 @@ final class ResultsFile {
         results.versions().forEach((name, version) -> line(text, "server", name, version));
         for (Results.Row row : results.rows()) {
             line(text, "workload", row.title(), row.unit());
-            for (PerformanceTarget aim : row.targets()) {
-                line(text, "aim", aim.server(), Double.toString(aim.share()), String.join("\t", aim.others()));
+            for (PerformanceTarget target : row.targets()) {
+                line(text, "aim", target.server(), Double.toString(target.share()), String.join("\t", target.others()));
             }
             row.samples()
                     .forEach((server, samples) -> samples.forEach(
@@ -40,8 +40,9 @@ final class ResultsFile {
         Files.writeString(file, text);
     }
 
-    private static void line(StringBuilder text, String... words) {
-        text.append(String.join("\t", words).replace('\n', ' ').stripTrailing()).append('\n');
+    private static void line(StringBuilder text, String... fields) {
+        text.append(String.join("\t", fields).replace('\n', ' ').stripTrailing())
+                .append('\n');
     }
 
     /** Reads a results file. The exception for a malformed file names the line. */
@@ -55,27 +56,27 @@ final class ResultsFile {
             }
             try {
                 reader.line(List.of(line.split("\t")));
-            } catch (IllegalArgumentException | IndexOutOfBoundsException wrong) {
-                throw new IOException(file + ", line " + (i + 1) + " is not understood: " + line, wrong);
+            } catch (IllegalArgumentException | IndexOutOfBoundsException malformed) {
+                throw new IOException(file + ", line " + (i + 1) + " is not understood: " + line, malformed);
             }
         }
         return reader.results;
     }
 
-    private void line(List<String> words) {
-        String name = words.get(1);
-        String rest = words.size() > 2 ? words.get(2) : "";
-        switch (words.get(0)) {
+    private void line(List<String> fields) {
+        String name = fields.get(1);
+        String rest = fields.size() > 2 ? fields.get(2) : "";
+        switch (fields.get(0)) {
             case "fact" -> results.note(name, rest);
             case "server" -> results.addServer(name, rest);
             case "workload" -> row = results.row(name, rest, new ArrayList<>());
             case "aim" ->
                 row().targets()
-                        .add(new PerformanceTarget(name, Double.parseDouble(rest), words.subList(3, words.size())));
+                        .add(new PerformanceTarget(name, Double.parseDouble(rest), fields.subList(3, fields.size())));
             case "sample" ->
-                row().add(name, new Workload.Sample(Double.parseDouble(rest), words.size() > 3 ? words.get(3) : ""));
+                row().add(name, new Workload.Sample(Double.parseDouble(rest), fields.size() > 3 ? fields.get(3) : ""));
             case "failed" -> row().failures().put(name, rest);
-            default -> throw new IllegalArgumentException(words.get(0));
+            default -> throw new IllegalArgumentException(fields.get(0));
         }
     }
 

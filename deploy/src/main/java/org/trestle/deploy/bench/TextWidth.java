@@ -21,8 +21,8 @@ final class TextWidth {
     private TextWidth() {}
 
     /** Returns the width in the same unit as the font size. */
-    static int width(String words, int size, boolean bold) {
-        double ems = words.codePoints().mapToDouble(TextWidth::ems).sum();
+    static int width(String text, int size, boolean bold) {
+        double ems = text.codePoints().mapToDouble(TextWidth::ems).sum();
         return (int) Math.ceil(ems * size * (bold ? 1 : PLAIN));
     }
 
@@ -37,10 +37,10 @@ final class TextWidth {
     }
 
     /** Wraps text to the given width. A word that is wider than a line is truncated. */
-    static List<String> wrap(String words, int size, boolean bold, int width) {
+    static List<String> wrap(String text, int size, boolean bold, int width) {
         List<String> lines = new ArrayList<>();
         String line = "";
-        for (String word : words.strip().split("\\s+")) {
+        for (String word : text.strip().split("\\s+")) {
             String longer = line.isEmpty() ? word : line + " " + word;
             if (width(longer, size, bold) <= width) {
                 line = longer;
@@ -56,14 +56,14 @@ final class TextWidth {
     }
 
     /** Truncates text to the given width, ending it with an ellipsis if anything was removed. */
-    static String cut(String words, int size, boolean bold, int width) {
-        if (width(words, size, bold) <= width) {
-            return words;
+    static String cut(String text, int size, boolean bold, int width) {
+        if (width(text, size, bold) <= width) {
+            return text;
         }
-        int end = words.length();
-        while (end > 0 && width(words.substring(0, end) + "…", size, bold) > width) {
-            end = words.offsetByCodePoints(end, -1);
+        int end = text.length();
+        while (end > 0 && width(text.substring(0, end) + "…", size, bold) > width) {
+            end = text.offsetByCodePoints(end, -1);
         }
-        return words.substring(0, end) + "…";
+        return text.substring(0, end) + "…";
     }
 }

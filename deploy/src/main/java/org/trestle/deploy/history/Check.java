@@ -5,7 +5,7 @@ import java.nio.file.Path;
 
 /** Checks a history file and prints which rules hold. */
 final class Check {
-    private static final int SHOWN = 3;
+    private static final int MAX_SHOWN_VIOLATIONS = 3;
 
     private Check() {}
 
@@ -16,7 +16,7 @@ final class Check {
         }
         try {
             HistoryVerdict verdict = HistoryVerdict.on(Path.of(arguments[0]));
-            System.out.print(verdict.report(SHOWN));
+            System.out.print(verdict.report(MAX_SHOWN_VIOLATIONS));
             System.exit(verdict.holds() ? 0 : 1);
         } catch (IllegalArgumentException noHistory) {
             System.err.println(arguments[0] + " is not a valid history file: " + noHistory.getMessage());

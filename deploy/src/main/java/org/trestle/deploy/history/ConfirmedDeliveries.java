@@ -16,9 +16,9 @@ final class ConfirmedDeliveries {
     /**
      * A client's acknowledgement.
      *
-     * @param letter the first message that the client sent after the acknowledgement; null until it sends one
+     * @param message the first message that the client sent after the acknowledgement; null until it sends one
      */
-    private record ClientAck(long line, @Nullable MessageKey letter) {}
+    private record ClientAck(long line, @Nullable MessageKey message) {}
 
     private final Map<String, ClientAck> pendingAcks = new HashMap<>();
     /**
@@ -37,12 +37,12 @@ final class ConfirmedDeliveries {
                 }
             }
             case SENDS -> {
-                if (ack != null && ack.letter == null) {
+                if (ack != null && ack.message == null) {
                     pendingAcks.put(event.actor(), new ClientAck(ack.line, MessageKey.of(event)));
                 }
             }
             case ACKED -> {
-                if (ack != null && MessageKey.of(event).equals(ack.letter)) {
+                if (ack != null && MessageKey.of(event).equals(ack.message)) {
                     NavigableMap<Long, Long> all = sessions(event);
                     all.put(all.lastKey(), ack.line);
                     pendingAcks.remove(event.actor());

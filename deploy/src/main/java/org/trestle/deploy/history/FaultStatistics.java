@@ -45,7 +45,7 @@ final class FaultStatistics {
     private long ended;
 
     void accept(HistoryEvent event) {
-        if (isPerson(event) && HistoryRule.isAnswer(event.type())) {
+        if (hasOwnJid(event) && HistoryRule.isAnswer(event.type())) {
             Long before = answered.put(event.actor(), event.micros());
             silence = Math.max(silence, before == null ? 0 : event.micros() - before);
         }
@@ -69,7 +69,7 @@ final class FaultStatistics {
             case ACKED -> origin(event).acknowledged++;
             case GETS, GETS_LATE, HEARS -> origin(event).arrived++;
             case RETURNED -> origin(event).returned++;
-            case BINDS -> current.newLogins += isPerson(event) && !loggedIn.add(event.actor()) ? 1 : 0;
+            case BINDS -> current.newLogins += hasOwnJid(event) && !loggedIn.add(event.actor()) ? 1 : 0;
             case RESUMES -> current.resumed++;
             default -> {}
         }
@@ -80,7 +80,7 @@ final class FaultStatistics {
     }
 
     /** Returns whether the event belongs to a client that does not share its JID. */
-    private static boolean isPerson(HistoryEvent event) {
+    private static boolean hasOwnJid(HistoryEvent event) {
         return event.type() != EventType.BEGINS && event.actor().indexOf('.') < 0;
     }
 

@@ -38,7 +38,7 @@ final class FencingRule extends HistoryRule {
             }
             case ENDS -> isolated.remove(event.node());
             case SENDS -> sent.put(MessageKey.of(event), event.micros());
-            case BINDS, RESUMES, ANSWERED -> check(event, event.askedMicros());
+            case BINDS, RESUMES, ANSWERED -> check(event, event.requestMicros());
             case ACKED, GETS, GETS_LATE, HEARS -> check(event, sent.getOrDefault(MessageKey.of(event), 0L));
             default -> {}
         }

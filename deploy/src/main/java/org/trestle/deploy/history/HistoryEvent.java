@@ -97,7 +97,7 @@ public record HistoryEvent(long line, long micros, String actor, String node, Ev
     }
 
     /** The time of the request that this event answers, for {@code binds}, {@code resumes} and {@code answered}. */
-    long askedMicros() {
+    long requestMicros() {
         return arguments.isEmpty() ? micros : Long.parseLong(argument(0));
     }
 

@@ -19,13 +19,13 @@ public final class HistoryFile implements AutoCloseable {
 
     private final ReentrantLock writing = new ReentrantLock();
     private final BufferedWriter out;
-    private final long begun = System.nanoTime();
+    private final long startNanos = System.nanoTime();
     private final ScheduledExecutorService watch = Executors.newSingleThreadScheduledExecutor(task -> {
         Thread thread = new Thread(task, "history");
         thread.setDaemon(true);
         return thread;
     });
-    private long watched = begun;
+    private long watched = startNanos;
     private long lines;
     private boolean closed;
 
@@ -46,15 +46,15 @@ public final class HistoryFile implements AutoCloseable {
 
     /** Converts a value of {@link System#nanoTime} to the clock of this history. */
     public String micros(long nanos) {
-        return Long.toString((nanos - begun) / 1000);
+        return Long.toString((nanos - startNanos) / 1000);
     }
 
-    public void write(String actor, String node, EventType what, String... words) {
+    public void write(String actor, String node, EventType type, String... arguments) {
         writing.lock();
         try {
             if (!closed) {
-                long micros = (System.nanoTime() - begun) / 1000;
-                out.write(new HistoryEvent(++lines, micros, actor, node, what, List.of(words)) + "\n");
+                long micros = (System.nanoTime() - startNanos) / 1000;
+                out.write(new HistoryEvent(++lines, micros, actor, node, type, List.of(arguments)) + "\n");
             }
         } catch (IOException full) {
             throw new UncheckedIOException(full);

@@ -55,8 +55,8 @@ abstract class HistoryRule {
     }
 
     /** Returns whether the event is a client's receipt of output from a node. */
-    static boolean isAnswer(EventType what) {
-        return switch (what) {
+    static boolean isAnswer(EventType type) {
+        return switch (type) {
             case BINDS, RESUMES, ACKED, GETS, GETS_LATE, RETURNED, HEARS, READS_UP, ANSWERED -> true;
             default -> false;
         };

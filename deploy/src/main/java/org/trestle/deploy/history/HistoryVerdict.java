@@ -12,10 +12,10 @@ public final class HistoryVerdict {
     private final DoubleFailures failures = new DoubleFailures();
     private final NoLossRule lost = new NoLossRule(failures);
     private final SessionSurvivalRule sessions = new SessionSurvivalRule(failures);
-    private final NoDuplicatesRule twice = new NoDuplicatesRule();
+    private final NoDuplicatesRule duplicates = new NoDuplicatesRule();
     private final List<HistoryRule> rules = List.of(
             lost,
-            twice,
+            duplicates,
             new OrderingRule(),
             new SingleOwnerRule(),
             sessions,
@@ -74,7 +74,7 @@ public final class HistoryVerdict {
                 | a session ended because its node was one of two that failed | %,d |
                 | a direct message to a session on one of two failed nodes was lost | %,d |
                 | an unconfirmed message was delivered again after a new login (XEP-0198) | %,d |
-                """, sessions.excused(), lost.excused(), twice.excused());
+                """, sessions.exempted(), lost.exempted(), duplicates.exempted());
     }
 
     /** Returns a Markdown table of the faults and their effect on users. */

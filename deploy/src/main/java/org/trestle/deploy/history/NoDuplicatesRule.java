@@ -15,7 +15,7 @@ final class NoDuplicatesRule extends HistoryRule {
     private final Map<String, HistoryEvent> sessions = new HashMap<>();
 
     private final ConfirmedDeliveries confirmed = new ConfirmedDeliveries();
-    private int excused;
+    private int exempted;
 
     NoDuplicatesRule() {
         super("no message is delivered twice");
@@ -38,22 +38,22 @@ final class NoDuplicatesRule extends HistoryRule {
             return;
         }
         if (isUnconfirmed(first, event)) {
-            excused++;
+            exempted++;
         } else {
             reportViolation(event.actor() + " got " + MessageKey.of(event) + " twice", first, event);
         }
     }
 
-    private boolean isUnconfirmed(HistoryEvent first, HistoryEvent again) {
-        HistoryEvent session = sessions.get(again.actor());
+    private boolean isUnconfirmed(HistoryEvent first, HistoryEvent duplicate) {
+        HistoryEvent session = sessions.get(duplicate.actor());
         return session != null
                 && session.line() > first.line()
-                && again.type() == EventType.GETS_LATE
+                && duplicate.type() == EventType.GETS_LATE
                 && !confirmed.has(first);
     }
 
     /** Returns the number of duplicates covered by the exception. */
-    int excused() {
-        return excused;
+    int exempted() {
+        return exempted;
     }
 }

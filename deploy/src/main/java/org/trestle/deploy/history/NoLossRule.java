@@ -13,7 +13,7 @@ final class NoLossRule extends HistoryRule {
     private final DoubleFailures failures;
     private final Map<MessageKey, HistoryEvent> acknowledged = new LinkedHashMap<>();
     private final Set<MessageKey> arrived = new HashSet<>();
-    private int excused;
+    private int exempted;
 
     NoLossRule(DoubleFailures failures) {
         super("an acknowledged message is delivered or returned");
@@ -38,17 +38,17 @@ final class NoLossRule extends HistoryRule {
 
     @Override
     void end() {
-        acknowledged.forEach((letter, event) -> {
-            if (failures.affects(event, letter.to())) {
-                excused++;
+        acknowledged.forEach((message, event) -> {
+            if (failures.affects(event, message.to())) {
+                exempted++;
             } else {
-                reportViolation(letter + " was acknowledged, and never arrived", event);
+                reportViolation(message + " was acknowledged, and never arrived", event);
             }
         });
     }
 
     /** The number of messages that were lost in a double failure. */
-    int excused() {
-        return excused;
+    int exempted() {
+        return exempted;
     }
 }

@@ -43,8 +43,8 @@ final class OrderingRule extends HistoryRule {
         if (!arrived.add(MessageDelivery.of(event))) {
             return; // {@link NoDuplicatesRule} reports duplicates.
         }
-        MessageKey letter = MessageKey.of(event);
-        HistoryEvent origin = sent.get(letter);
+        MessageKey message = MessageKey.of(event);
+        HistoryEvent origin = sent.get(message);
         if (origin == null) {
             reportViolation(event.actor() + " received a message that was never sent", event);
             return;
@@ -53,13 +53,13 @@ final class OrderingRule extends HistoryRule {
         if (event.type() == EventType.GETS_LATE && session != null && session.line() > origin.line()) {
             return;
         }
-        Route route = new Route(letter.from(), letter.to(), event.actor());
+        Route route = new Route(message.from(), message.to(), event.actor());
         Arrival before = newest.get(route);
         if (before == null || before.origin.line() <= origin.line()) {
             newest.put(route, new Arrival(origin, event));
         } else {
             reportViolation(
-                    event.actor() + " got " + letter.number() + " from " + letter.from() + " after "
+                    event.actor() + " got " + message.number() + " from " + message.from() + " after "
                             + MessageKey.of(before.event).number() + ", which was sent later",
                     origin,
                     before.origin,

@@ -19,7 +19,7 @@ final class RoomAccessRule extends HistoryRule {
         super("only occupants read a room, and its history only when they join");
     }
 
-    private static List<String> seat(HistoryEvent event) {
+    private static List<String> occupantKey(HistoryEvent event) {
         return List.of(event.actor(), event.argument(0));
     }
 
@@ -27,16 +27,16 @@ final class RoomAccessRule extends HistoryRule {
     void accept(HistoryEvent event) {
         switch (event.type()) {
             case BINDS -> {
-                left.keySet().removeIf(seat -> seat.get(0).equals(event.actor()));
-                live.keySet().removeIf(seat -> seat.get(0).equals(event.actor()));
+                left.keySet().removeIf(occupantKey -> occupantKey.get(0).equals(event.actor()));
+                live.keySet().removeIf(occupantKey -> occupantKey.get(0).equals(event.actor()));
             }
             case JOINS -> {
-                left.remove(seat(event));
-                live.remove(seat(event));
+                left.remove(occupantKey(event));
+                live.remove(occupantKey(event));
             }
             case SEES_LEAVE -> {
                 if (event.argument(1).equals(event.actor())) {
-                    left.put(seat(event), event);
+                    left.put(occupantKey(event), event);
                 }
             }
             case HEARS, READS_UP -> read(event);
@@ -45,12 +45,12 @@ final class RoomAccessRule extends HistoryRule {
     }
 
     private void read(HistoryEvent event) {
-        HistoryEvent departure = left.get(seat(event));
-        HistoryEvent firstLive = live.get(seat(event));
+        HistoryEvent departure = left.get(occupantKey(event));
+        HistoryEvent firstLive = live.get(occupantKey(event));
         if (departure != null) {
             reportViolation(event.actor() + " received a message after leaving the room", departure, event);
         } else if (event.type() == HistoryEvent.EventType.HEARS) {
-            live.putIfAbsent(seat(event), event);
+            live.putIfAbsent(occupantKey(event), event);
         } else if (firstLive != null) {
             reportViolation(event.actor() + " received the history again", firstLive, event);
         }

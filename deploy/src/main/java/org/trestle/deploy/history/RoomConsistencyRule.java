@@ -30,12 +30,12 @@ final class RoomConsistencyRule extends HistoryRule {
         }
     }
 
-    private record Seat(String client, String room) {}
+    private record OccupantKey(String client, String room) {}
 
     /** For each room and message position, the first delivery of that message. */
     private final Map<String, TreeMap<Long, HistoryEvent>> firstDeliveries = new HashMap<>();
 
-    private final Map<Seat, Presence> present = new LinkedHashMap<>();
+    private final Map<OccupantKey, Presence> present = new LinkedHashMap<>();
 
     RoomConsistencyRule() {
         super("all occupants receive the same room messages, in one order and without gaps");
@@ -59,13 +59,13 @@ final class RoomConsistencyRule extends HistoryRule {
             }
             case LEAVES -> {
                 // The client must still receive every message that any occupant has received by now.
-                Presence presence = present.get(new Seat(event.actor(), event.argument(0)));
+                Presence presence = present.get(new OccupantKey(event.actor(), event.argument(0)));
                 if (presence != null) {
                     presence.owedThrough = lastPosition(event.argument(0));
                 }
             }
             case JOINS -> {
-                Presence presence = present.remove(new Seat(event.actor(), event.argument(0)));
+                Presence presence = present.remove(new OccupantKey(event.actor(), event.argument(0)));
                 if (presence != null) {
                     checkGaps(event.argument(0), presence, false);
                 }
@@ -90,8 +90,8 @@ final class RoomConsistencyRule extends HistoryRule {
                     known,
                     event);
         }
-        Seat seat = new Seat(event.actor(), room);
-        Presence presence = present.computeIfAbsent(seat, first -> new Presence(event));
+        OccupantKey occupant = new OccupantKey(event.actor(), room);
+        Presence presence = present.computeIfAbsent(occupant, first -> new Presence(event));
         if (presence.positions.contains(position(event))) {
             return; // {@link NoDuplicatesRule} reports duplicates.
         }
@@ -126,6 +126,6 @@ final class RoomConsistencyRule extends HistoryRule {
 
     @Override
     void end() {
-        present.forEach((seat, presence) -> checkGaps(seat.room(), presence, true));
+        present.forEach((occupant, presence) -> checkGaps(occupant.room(), presence, true));
     }
 }

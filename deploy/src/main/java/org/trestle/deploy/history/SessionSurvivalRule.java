@@ -22,9 +22,9 @@ final class SessionSurvivalRule extends HistoryRule {
      * For each client, the number of times that it is expected to leave a room: once for each request to leave, and
      * once for each session that it lost in a double failure.
      */
-    private final Map<String, Integer> explained = new HashMap<>();
+    private final Map<String, Integer> expectedDepartures = new HashMap<>();
 
-    private int excused;
+    private int exempted;
 
     SessionSurvivalRule(DoubleFailures failures) {
         super("resumable sessions survive, and rooms see no involuntary departure");
@@ -44,7 +44,7 @@ final class SessionSurvivalRule extends HistoryRule {
                 }
             }
             case RESUMES -> lastSeen.put(event.actor(), event);
-            case LEAVES -> explained.merge(event.actor(), 1, Integer::sum);
+            case LEAVES -> expectedDepartures.merge(event.actor(), 1, Integer::sum);
             case SEES_LEAVE -> departures.add(event);
             default -> {}
         }
@@ -54,8 +54,8 @@ final class SessionSurvivalRule extends HistoryRule {
     void end() {
         for (Loss loss : losses) {
             if (failures.involves(loss.login, loss.lastSeen.node())) {
-                excused++;
-                explained.merge(loss.login.actor(), 1, Integer::sum);
+                exempted++;
+                expectedDepartures.merge(loss.login.actor(), 1, Integer::sum);
             } else {
                 reportViolation(loss.login.actor() + " had to log in again", loss.lastSeen, loss.login);
             }
@@ -64,14 +64,14 @@ final class SessionSurvivalRule extends HistoryRule {
         for (HistoryEvent departure : departures) {
             String occupant = departure.argument(1);
             if (seen.merge(List.of(departure.actor(), occupant), 1, Integer::sum)
-                    > explained.getOrDefault(occupant, 0)) {
+                    > expectedDepartures.getOrDefault(occupant, 0)) {
                 reportViolation(departure.actor() + " saw " + occupant + " leave the room", departure);
             }
         }
     }
 
     /** The number of sessions that ended in a double failure. */
-    int excused() {
-        return excused;
+    int exempted() {
+        return exempted;
     }
 }

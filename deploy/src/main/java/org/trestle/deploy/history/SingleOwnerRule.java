@@ -26,7 +26,7 @@ final class SingleOwnerRule extends HistoryRule {
 
         private Session(HistoryEvent bound) {
             this.bound = bound;
-            this.aliveMicros = bound.askedMicros();
+            this.aliveMicros = bound.requestMicros();
         }
 
         private boolean overlaps(Session other) {
@@ -65,14 +65,14 @@ final class SingleOwnerRule extends HistoryRule {
     private void answered(HistoryEvent answer) {
         Session session = byClient.get(answer.actor());
         HistoryEvent before = session == null ? null : session.unconfirmed;
-        if (session == null || (before != null && answer.askedMicros() < before.micros())) {
+        if (session == null || (before != null && answer.requestMicros() < before.micros())) {
             return;
         }
         session.unconfirmed = answer;
         if (before == null || session.reported) {
             return;
         }
-        session.aliveMicros = Math.max(session.aliveMicros, before.askedMicros());
+        session.aliveMicros = Math.max(session.aliveMicros, before.requestMicros());
         for (Session other : rivals(answer)) {
             if (other != session && !other.reported && session.overlaps(other)) {
                 session.reported = true;

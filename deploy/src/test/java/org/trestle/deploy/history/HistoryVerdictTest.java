@@ -284,7 +284,7 @@ final class HistoryVerdictTest {
 
     @Test
     void newSessionMayMissEarlierRoomMessages() {
-        String heard = """
+        String delivered = """
                 0.000001 alice node1 sends talk s1
                 0.000002 alice node1 sends talk s2
                 0.000003 alice node1 sends talk s3
@@ -293,8 +293,8 @@ final class HistoryVerdictTest {
                 0.000006 alice node1 hears talk alice s3 a
                 0.000007 bob node2 hears talk alice s1 8
                 """;
-        holds(heard + "0.000008 bob node2 binds\n0.000009 bob node2 hears talk alice s3 a");
-        breaks(RoomConsistencyRule.class, List.of(5L, 7L, 9L), heard + """
+        holds(delivered + "0.000008 bob node2 binds\n0.000009 bob node2 hears talk alice s3 a");
+        breaks(RoomConsistencyRule.class, List.of(5L, 7L, 9L), delivered + """
                 0.000008 bob node2 resumes
                 0.000009 bob node2 hears talk alice s3 a""");
     }

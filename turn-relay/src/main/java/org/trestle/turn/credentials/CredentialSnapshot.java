@@ -98,11 +98,11 @@ public record CredentialSnapshot(
                     "the username is time-limited, but there is no shared key (\"turn credentials "
                             + "rotate\" creates one)");
         }
-        String when = now.isAfter(name.expiry()) ? "; it also expired " + ago(name.expiry(), now) : "";
+        String expiryNote = now.isAfter(name.expiry()) ? "; it also expired " + ago(name.expiry(), now) : "";
         return new CredentialRefusal(
                 CredentialRefusalCause.WRONG_PASSWORD,
                 "the username is time-limited, but the password was not derived from any known key " + "(epochs "
-                        + epochs() + ")" + when + ": check the key of the program that issued it");
+                        + epochs() + ")" + expiryNote + ": check the key of the program that issued it");
     }
 
     /**

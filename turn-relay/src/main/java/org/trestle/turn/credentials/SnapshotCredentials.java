@@ -19,7 +19,7 @@ import org.trestle.turn.stun.PasswordAlgorithm;
  * the name after its colon, so that new credentials do not give a user a new quota. Thread-safe.
  */
 public final class SnapshotCredentials implements RelayCredentials {
-    private final Supplier<CredentialSnapshot> book;
+    private final Supplier<CredentialSnapshot> snapshot;
     private final String realm;
     private final LongSupplier clock;
     private volatile UserHashIndex hashes;
@@ -28,11 +28,11 @@ public final class SnapshotCredentials implements RelayCredentials {
      * The static users of one snapshot, indexed by USERHASH. Time-limited usernames cannot be indexed because they are
      * not known in advance.
      */
-    private record UserHashIndex(CredentialSnapshot book, Map<String, StaticUser> users) {}
+    private record UserHashIndex(CredentialSnapshot snapshot, Map<String, StaticUser> users) {}
 
     /** @param clock the wall clock in milliseconds since 1970 */
-    public SnapshotCredentials(Supplier<CredentialSnapshot> book, String realm, LongSupplier clock) {
-        this.book = book;
+    public SnapshotCredentials(Supplier<CredentialSnapshot> snapshot, String realm, LongSupplier clock) {
+        this.snapshot = snapshot;
         this.realm = realm;
         this.clock = clock;
         this.hashes = new UserHashIndex(CredentialSnapshot.EMPTY, Map.of());
@@ -41,7 +41,7 @@ public final class SnapshotCredentials implements RelayCredentials {
     @Override
     public LookupResult byName(byte[] username) {
         String name = new String(username, StandardCharsets.UTF_8);
-        CredentialSnapshot now = book.get();
+        CredentialSnapshot now = snapshot.get();
         Instant moment = Instant.ofEpochMilli(clock.getAsLong());
         List<PasswordCandidate> candidates = now.candidates(name, moment);
         List<Key> validKeys = new ArrayList<>(candidates.size());
@@ -64,7 +64,7 @@ public final class SnapshotCredentials implements RelayCredentials {
 
     @Override
     public String mismatch(String username) {
-        return book.get()
+        return snapshot.get()
                 .mismatch(username, Instant.ofEpochMilli(clock.getAsLong()))
                 .message();
     }
@@ -72,9 +72,9 @@ public final class SnapshotCredentials implements RelayCredentials {
     @Override
     @SuppressWarnings("ReferenceEquality") // snapshots are immutable, so identity is a cheap test for a change
     public LookupResult byHash(byte[] userHash) {
-        CredentialSnapshot now = book.get();
+        CredentialSnapshot now = snapshot.get();
         UserHashIndex known = hashes;
-        if (known.book() != now) {
+        if (known.snapshot() != now) {
             known = hash(now);
             hashes = known;
         }
@@ -94,8 +94,8 @@ public final class SnapshotCredentials implements RelayCredentials {
         return new String(bytes, StandardCharsets.ISO_8859_1);
     }
 
-    private static String account(CredentialSnapshot book, String name) {
-        TimeLimitedUsername limited = book.users().containsKey(name) ? null : TimeLimitedUsername.parse(name);
+    private static String account(CredentialSnapshot snapshot, String name) {
+        TimeLimitedUsername limited = snapshot.users().containsKey(name) ? null : TimeLimitedUsername.parse(name);
         return limited == null ? name : limited.name();
     }
 

@@ -138,10 +138,10 @@ public final class RefusalTracker<C> {
     private void evictEldest() {
         if (entries.size() > MAX_ENTRIES) {
             var eldest = entries.entrySet().iterator();
-            Key<C> gone = eldest.next().getKey();
+            Key<C> evictedKey = eldest.next().getKey();
             eldest.remove();
-            if (!gone.user().isEmpty()) {
-                users.computeIfPresent(gone.source(), (source, count) -> count == 1 ? null : count - 1);
+            if (!evictedKey.user().isEmpty()) {
+                users.computeIfPresent(evictedKey.source(), (source, count) -> count == 1 ? null : count - 1);
             }
         }
     }

@@ -66,13 +66,13 @@ public final class RelayEventLogger implements RelayEventListener {
     }
 
     @Override
-    public void closed(AllocationView allocation, String why) {
+    public void closed(AllocationView allocation, String description) {
         if (log.isDebugEnabled()) {
             log.debug(
                     "user={} client={} allocation ended: {}",
                     TerminalEscaper.quoted(allocation.username(), RefusalTracker.MAX_NAME_LENGTH),
                     allocation.client(),
-                    why);
+                    description);
         }
     }
 

@@ -12,17 +12,17 @@ public final class TerminalEscaper {
 
     /** Escapes text for use within a single line. */
     public static String of(String text) {
-        return shown(text, false);
+        return escapedText(text, false);
     }
 
     /** Escapes multi-line text and keeps its line feeds. */
     public static String lines(String text) {
-        return shown(text, true);
+        return escapedText(text, true);
     }
 
     /** Escapes a complete JSON document without changing the meaning of its strings. */
     public static String json(String text) {
-        return shown(text, true);
+        return escapedText(text, true);
     }
 
     /** Escapes and quotes text, truncated to {@code maxLength} characters. */
@@ -32,19 +32,19 @@ public final class TerminalEscaper {
         return "\"" + of(start).replace("\"", "\\\"") + (length <= maxLength ? "" : "…") + "\"";
     }
 
-    private static String shown(String text, boolean lines) {
+    private static String escapedText(String text, boolean lines) {
         if (text.codePoints().allMatch(point -> isPlain(point, lines))) {
             return text;
         }
-        StringBuilder shown = new StringBuilder(text.length() + 16);
+        StringBuilder escapedText = new StringBuilder(text.length() + 16);
         text.codePoints().forEach(point -> {
             if (isPlain(point, lines)) {
-                shown.appendCodePoint(point);
+                escapedText.appendCodePoint(point);
             } else {
-                shown.append(escaped(point));
+                escapedText.append(escaped(point));
             }
         });
-        return shown.toString();
+        return escapedText.toString();
     }
 
     private static boolean isPlain(int point, boolean lines) {

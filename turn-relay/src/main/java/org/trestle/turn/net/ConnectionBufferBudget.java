@@ -124,14 +124,14 @@ final class ConnectionBufferBudget {
         }
 
         @Override
-        public void channelRead(ChannelHandlerContext here, Object message) {
+        public void channelRead(ChannelHandlerContext ctx, Object message) {
             if (closed) {
                 ReferenceCountUtil.release(message);
                 return;
             }
             reading = true;
             try {
-                here.fireChannelRead(message);
+                ctx.fireChannelRead(message);
             } finally {
                 reading = false;
                 check();
@@ -143,19 +143,19 @@ final class ConnectionBufferBudget {
          * capacity.
          */
         @Override
-        public void write(ChannelHandlerContext here, Object message, ChannelPromise promise) {
+        public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
             if (backlog && message instanceof ByteBuf bytes && bytes.capacity() > 2 * bytes.readableBytes()) {
-                ByteBuf exact = here.alloc().directBuffer(bytes.readableBytes()).writeBytes(bytes);
+                ByteBuf exact = ctx.alloc().directBuffer(bytes.readableBytes()).writeBytes(bytes);
                 bytes.release();
-                here.write(exact, promise);
+                ctx.write(exact, promise);
             } else {
-                here.write(message, promise);
+                ctx.write(message, promise);
             }
         }
 
         @Override
-        public void flush(ChannelHandlerContext here) {
-            here.flush();
+        public void flush(ChannelHandlerContext ctx) {
+            ctx.flush();
             backlog = unread() > 0;
             if (!reading) {
                 check();
@@ -197,17 +197,17 @@ final class ConnectionBufferBudget {
          * wait for the peer to read.
          */
         private void close() {
-            ChannelHandlerContext here = context;
-            if (!closed && here != null) {
+            ChannelHandlerContext ctx = context;
+            if (!closed && ctx != null) {
                 closed = true;
                 measure();
                 counters.add(NetCounters.Count.SHED, 1);
-                channel.eventLoop().execute(here::close);
+                channel.eventLoop().execute(ctx::close);
             }
         }
 
         @Override
-        public void handlerRemoved(ChannelHandlerContext here) {
+        public void handlerRemoved(ChannelHandlerContext ctx) {
             closed = true;
             measure();
         }

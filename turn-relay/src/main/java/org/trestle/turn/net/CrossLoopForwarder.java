@@ -23,7 +23,7 @@ final class CrossLoopForwarder implements SiblingRelays {
      * The proxies that have an allocation, by the client's five-tuple. A datagram that was forwarded before the
      * client's own loop learned of the allocation arrives with a different proxy object, and finds the right one here.
      */
-    private final Map<FiveTuple, ProxyLeg> kept = new ConcurrentHashMap<>();
+    private final Map<FiveTuple, ProxyLeg> retainedProxies = new ConcurrentHashMap<>();
 
     private volatile List<RelayLoop> loops = List.of();
 
@@ -38,7 +38,7 @@ final class CrossLoopForwarder implements SiblingRelays {
             return false;
         }
         RelayLoop targetLoop = all.get(index);
-        ProxyLeg passed = new ProxyLeg(leg, from, targetLoop, kept);
+        ProxyLeg passed = new ProxyLeg(leg, from, targetLoop, retainedProxies);
         passed.forward(RelayLoop.copy(message));
         return true;
     }

@@ -40,12 +40,12 @@ final class DatagramHeaders {
         iovecs = ByteBuffer.allocateDirect(iovecCount * IOVEC_BYTES).order(ByteOrder.nativeOrder());
         iovecsAddress = Buffer.memoryAddress(iovecs);
         try {
-            MethodHandle make =
+            MethodHandle constructor =
                     natives.packetLookup().unreflectConstructor(natives.packet().getDeclaredConstructors()[0]);
             VarHandle sender = natives.packetLookup().findVarHandle(natives.packet(), "senderAddr", byte[].class);
             VarHandle recipient = natives.packetLookup().findVarHandle(natives.packet(), "recipientAddr", byte[].class);
             for (int i = 0; i < count; i++) {
-                packets[i] = make.invokeWithArguments(new Object[] {null});
+                packets[i] = constructor.invokeWithArguments(new Object[] {null});
                 senders[i] = (byte[]) sender.get(packets[i]);
                 recipients[i] = (byte[]) recipient.get(packets[i]);
             }

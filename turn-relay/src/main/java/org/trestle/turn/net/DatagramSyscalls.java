@@ -110,15 +110,15 @@ final class DatagramSyscalls {
                 MethodHandles.Lookup own = MethodHandles.lookup();
                 MethodHandles.Lookup inCalls = MethodHandles.privateLookupIn(calls, own);
                 Class<?> packets = Array.newInstance(packet, 0).getClass();
-                MethodType many =
+                MethodType batchCallType =
                         MethodType.methodType(int.class, int.class, boolean.class, packets, int.class, int.class);
                 MethodType one = MethodType.methodType(int.class, int.class, boolean.class, packet);
                 return new Natives(
                         MethodHandles.privateLookupIn(packet, own),
                         packet,
-                        erased(inCalls.findStatic(calls, "recvmmsg0", many)),
+                        erased(inCalls.findStatic(calls, "recvmmsg0", batchCallType)),
                         erased(inCalls.findStatic(calls, "recvmsg0", one)),
-                        erased(inCalls.findStatic(calls, "sendmmsg0", many)));
+                        erased(inCalls.findStatic(calls, "sendmmsg0", batchCallType)));
             } catch (ReflectiveOperationException e) {
                 return null;
             }

@@ -33,12 +33,12 @@ record DtlsClientHello(byte[] record, int cookieAt, int cookieLength) {
         }
         int length = number(datagram, RECORD_HEADER + 1, 3);
         int end = hello + length;
-        boolean whole = number(datagram, RECORD_HEADER + 6, 3) == 0
+        boolean unfragmented = number(datagram, RECORD_HEADER + 6, 3) == 0
                 && number(datagram, RECORD_HEADER + 9, 3) == length
                 && number(datagram, 11, 2) == HANDSHAKE_HEADER + length
                 && end == datagram.length;
         int session = hello + VERSION_AND_RANDOM;
-        if (!whole || session >= end) {
+        if (!unfragmented || session >= end) {
             return null;
         }
         int cookie = session + 1 + (datagram[session] & 0xff);

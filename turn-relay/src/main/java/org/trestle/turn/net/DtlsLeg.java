@@ -23,7 +23,7 @@ final class DtlsLeg extends ClientLeg implements CrossLoopForwarder.ForwardableL
     private final DtlsEngine engine;
     private final DatagramBatcher loop;
     private CrossLoopForwarder.@Nullable ProxyLeg forwardTo;
-    private boolean kept;
+    private boolean hasAllocation;
     private boolean closed;
     private int retransmissions;
 
@@ -35,7 +35,7 @@ final class DtlsLeg extends ClientLeg implements CrossLoopForwarder.ForwardableL
     }
 
     boolean isRetained() {
-        return kept;
+        return hasAllocation;
     }
 
     boolean isEstablished() {
@@ -137,12 +137,12 @@ final class DtlsLeg extends ClientLeg implements CrossLoopForwarder.ForwardableL
 
     @Override
     public void retained() {
-        kept = true;
+        hasAllocation = true;
     }
 
     @Override
     public void released() {
-        kept = false;
+        hasAllocation = false;
         if (!closed) {
             clients.loop().established(this);
         }

@@ -30,26 +30,26 @@ final class LegMap<L> {
     @Nullable
     @SuppressWarnings("unchecked") // only put() writes the array
     L get(long wantedHigh, long wantedLow, int wantedPort) {
-        return (L) legs[place(wantedHigh, wantedLow, wantedPort)];
+        return (L) legs[slot(wantedHigh, wantedLow, wantedPort)];
     }
 
     void put(long newHigh, long newLow, int newPort, L leg) {
-        int place = place(newHigh, newLow, newPort);
-        if (legs[place] == null) {
+        int slot = slot(newHigh, newLow, newPort);
+        if (legs[slot] == null) {
             if (2 * ++size > legs.length) {
                 grow();
-                place = place(newHigh, newLow, newPort);
+                slot = slot(newHigh, newLow, newPort);
             }
-            high[place] = newHigh;
-            low[place] = newLow;
-            port[place] = newPort;
+            high[slot] = newHigh;
+            low[slot] = newLow;
+            port[slot] = newPort;
         }
-        legs[place] = leg;
+        legs[slot] = leg;
     }
 
     void remove(long oldHigh, long oldLow, int oldPort) {
         int mask = legs.length - 1;
-        int hole = place(oldHigh, oldLow, oldPort);
+        int hole = slot(oldHigh, oldLow, oldPort);
         if (legs[hole] == null) {
             return;
         }
@@ -77,7 +77,7 @@ final class LegMap<L> {
         }
     }
 
-    private int place(long wantedHigh, long wantedLow, int wantedPort) {
+    private int slot(long wantedHigh, long wantedLow, int wantedPort) {
         int mask = legs.length - 1;
         int at = preferredSlot(wantedHigh, wantedLow, wantedPort);
         while (legs[at] != null && (low[at] != wantedLow || port[at] != wantedPort || high[at] != wantedHigh)) {
@@ -107,11 +107,11 @@ final class LegMap<L> {
         for (int i = 0; i < old.length; i++) {
             Object leg = old[i];
             if (leg != null) {
-                int place = place(oldHigh[i], oldLow[i], oldPort[i]);
-                high[place] = oldHigh[i];
-                low[place] = oldLow[i];
-                port[place] = oldPort[i];
-                legs[place] = leg;
+                int slot = slot(oldHigh[i], oldLow[i], oldPort[i]);
+                high[slot] = oldHigh[i];
+                low[slot] = oldLow[i];
+                port[slot] = oldPort[i];
+                legs[slot] = leg;
             }
         }
     }

@@ -92,14 +92,14 @@ final class RelayConnectionLimiter {
             return null;
         }
         long more = refused.getAndSet(0) - 1;
-        String why = tooMany == NetCounters.Count.REFUSED_TOTAL
+        String reason = tooMany == NetCounters.Count.REFUSED_TOTAL
                 ? "there are " + limits.maxConnections()
                         + " connections already (trestle.turn.limits.connections raises this, up to one per 64 KiB of heap)"
                 : "this address has " + limits.maxConnectionsPerAddress()
                         + " connections already (trestle.turn.limits.connections-per-address raises this; "
                         + "behind a load balancer, set trestle.turn.proxies so that it can report the client's "
                         + "address)";
-        return "connection refused client=" + client.ip().getHostAddress() + ": " + why
+        return "connection refused client=" + client.ip().getHostAddress() + ": " + reason
                 + (more > 0 ? " (" + more + " more were refused since the last line)" : "");
     }
 }

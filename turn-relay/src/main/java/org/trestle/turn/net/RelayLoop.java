@@ -51,8 +51,8 @@ final class RelayLoop {
     private final DeadlineQueue<StreamLeg> unauthenticated;
     private final DeadlineQueue<DtlsLeg> dtlsHandshakes;
     private final DeadlineQueue<DtlsLeg> dtlsUnauthenticated;
-    private final RecentArrivals<Channel> recentStreams;
-    private final RecentArrivals<DtlsLeg> recentDtls;
+    private final RecentConnections<Channel> recentStreams;
+    private final RecentConnections<DtlsLeg> recentDtls;
     private final ConnectionBufferBudget buffers;
     private final EpollRelaySockets sockets;
     private final Map<InetSocketAddress, UdpClientListener> udp = new HashMap<>();
@@ -66,8 +66,8 @@ final class RelayLoop {
         this.secret = shared.random().nextLong();
         this.datagrams = new DatagramBatcher(executor, counters);
         this.sockets = new EpollRelaySockets(datagrams, settings);
-        this.relay =
-                new Relay(index, shared.parts().of(index, sockets, shared.neighbours(), executor), shared.random());
+        this.relay = new Relay(
+                index, shared.dependencyFactory().of(index, sockets, shared.neighbours(), executor), shared.random());
         sockets.setRelay(relay);
         this.handshakes =
                 new DeadlineQueue<>(TimeUnit.SECONDS.toNanos(settings.limits().handshakeSeconds()));
@@ -76,8 +76,8 @@ final class RelayLoop {
         this.dtlsHandshakes = new DeadlineQueue<>(handshakes.nanos());
         this.dtlsUnauthenticated = new DeadlineQueue<>(unauthenticated.nanos());
         NetLimits limits = settings.limits();
-        this.recentStreams = new RecentArrivals<>(limits.maxUnauthenticated() / settings.loops());
-        this.recentDtls = new RecentArrivals<>(limits.maxUnauthenticated() / settings.loops() / 4);
+        this.recentStreams = new RecentConnections<>(limits.maxUnauthenticated() / settings.loops());
+        this.recentDtls = new RecentConnections<>(limits.maxUnauthenticated() / settings.loops() / 4);
         this.buffers = new ConnectionBufferBudget(
                 limits.bufferBytes() / settings.loops(), limits.writeBufferBytes(), counters);
         executor.scheduleAtFixedRate(this::tickSafely, 1, 1, TimeUnit.SECONDS);
@@ -86,7 +86,7 @@ final class RelayLoop {
     /** The objects that all event loops of a relay share. */
     record Shared(
             RelayConnectionLimiter connections,
-            RelayServer.DependencyFactory parts,
+            RelayServer.DependencyFactory dependencyFactory,
             SiblingRelays neighbours,
             SecureRandom random) {}
 
@@ -160,7 +160,7 @@ final class RelayLoop {
      *
      * @return the number of allocations that ended
      */
-    int close(NetSettings.Listener listener, String why) {
+    int close(NetSettings.Listener listener, String reason) {
         if (listener.kind() == NetSettings.Kind.TCP) {
             Channel channel = listeners.remove(listener.address());
             if (channel != null) {
@@ -168,7 +168,7 @@ final class RelayLoop {
             }
             return 0;
         }
-        int ended = relay.endDatagramsTo(TransportAddress.of(listener.address()), why);
+        int ended = relay.endDatagramsTo(TransportAddress.of(listener.address()), reason);
         UdpClientListener clients = udp.remove(listener.address());
         if (clients != null) {
             clients.close();
@@ -177,9 +177,9 @@ final class RelayLoop {
     }
 
     /** Sets the addresses on which new relayed ports are bound and those that are advertised to clients. */
-    void setAddresses(RelayServer.Addresses place) {
-        sockets.setBindAddresses(place.ipv4(), place.ipv6());
-        relay.advertise(place.advertisedIpv4(), place.advertisedIpv6());
+    void setAddresses(RelayServer.Addresses addresses) {
+        sockets.setBindAddresses(addresses.ipv4(), addresses.ipv6());
+        relay.advertise(addresses.advertisedIpv4(), addresses.advertisedIpv6());
     }
 
     /** Serves a newly accepted connection. */
@@ -370,9 +370,9 @@ final class RelayLoop {
     }
 
     /** Ends all allocations and closes all ports of this loop. */
-    void close(String why) {
+    void close(String reason) {
         listeners.values().forEach(Channel::close);
-        relay.close(why);
+        relay.close(reason);
         datagrams.sendAll();
         udp.values().forEach(UdpClientListener::close);
     }

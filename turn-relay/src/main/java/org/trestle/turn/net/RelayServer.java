@@ -71,7 +71,7 @@ public final class RelayServer {
      *     bound; nothing is left open in that case
      */
     public static CompletionStage<RelayServer> start(
-            NetSettings settings, @Nullable TurnTls tls, DependencyFactory parts) {
+            NetSettings settings, @Nullable TurnTls tls, DependencyFactory dependencyFactory) {
         if (!DatagramSyscalls.available()) {
             return CompletableFuture.failedFuture(new IOException(DatagramSyscalls.unavailableMessage()));
         }
@@ -79,12 +79,12 @@ public final class RelayServer {
                 settings.loops(), new DefaultThreadFactory("turn", true), EpollIoHandler.newFactory());
         RelayConnectionLimiter connections = new RelayConnectionLimiter(settings.limits(), System::nanoTime);
         CrossLoopForwarder passing = new CrossLoopForwarder();
-        RelayLoop.Shared shared = new RelayLoop.Shared(connections, parts, passing, new SecureRandom());
-        List<CompletableFuture<RelayLoop>> made = new ArrayList<>();
+        RelayLoop.Shared shared = new RelayLoop.Shared(connections, dependencyFactory, passing, new SecureRandom());
+        List<CompletableFuture<RelayLoop>> createdLoops = new ArrayList<>();
         for (int i = 0; i < settings.loops(); i++) {
             int index = i;
             IoEventLoop executor = (IoEventLoop) group.next();
-            made.add(CompletableFuture.supplyAsync(
+            createdLoops.add(CompletableFuture.supplyAsync(
                     () -> {
                         RelayLoop loop = new RelayLoop(index, executor, settings, shared);
                         loop.tls(tls);
@@ -92,10 +92,10 @@ public final class RelayServer {
                     },
                     executor));
         }
-        return CompletableFuture.allOf(made.toArray(CompletableFuture[]::new))
+        return CompletableFuture.allOf(createdLoops.toArray(CompletableFuture[]::new))
                 .thenCompose(all -> {
                     List<RelayLoop> loops = new ArrayList<>();
-                    made.forEach(loop -> loop.thenAccept(loops::add));
+                    createdLoops.forEach(loop -> loop.thenAccept(loops::add));
                     passing.setLoops(loops);
                     return new RelayServer(group, List.copyOf(loops), connections).listen(settings.listeners());
                 })
@@ -132,7 +132,7 @@ public final class RelayServer {
      * @return the number of allocations that ended; fails with an {@link IOException} like {@link #start}, in which
      *     case the addresses are unchanged
      */
-    public CompletionStage<Integer> move(Collection<NetSettings.Listener> wanted, Addresses addresses, String why) {
+    public CompletionStage<Integer> move(Collection<NetSettings.Listener> wanted, Addresses addresses, String reason) {
         Set<NetSettings.Listener> before = Set.copyOf(listeners);
         List<NetSettings.Listener> more =
                 wanted.stream().filter(listener -> !before.contains(listener)).toList();
@@ -140,19 +140,19 @@ public final class RelayServer {
                 .handle((opened, failure) -> {
                     if (failure == null) {
                         return onEach(loop -> loop.setAddresses(addresses))
-                                .thenCompose(there -> close(listener -> !wanted.contains(listener), why));
+                                .thenCompose(there -> close(listener -> !wanted.contains(listener), reason));
                     }
-                    return close(listener -> !before.contains(listener), why)
+                    return close(listener -> !before.contains(listener), reason)
                             .thenCompose(closed -> CompletableFuture.<Integer>failedFuture(failure));
                 })
                 .thenCompose(outcome -> outcome);
     }
 
-    private CompletableFuture<Integer> close(Predicate<NetSettings.Listener> which, String why) {
-        List<NetSettings.Listener> gone = listeners.stream().filter(which).toList();
-        listeners.removeAll(gone);
+    private CompletableFuture<Integer> close(Predicate<NetSettings.Listener> selected, String reason) {
+        List<NetSettings.Listener> closing = listeners.stream().filter(selected).toList();
+        listeners.removeAll(closing);
         AtomicInteger ended = new AtomicInteger();
-        return onEach(loop -> gone.forEach(listener -> ended.addAndGet(loop.close(listener, why))))
+        return onEach(loop -> closing.forEach(listener -> ended.addAndGet(loop.close(listener, reason))))
                 .thenApply(closed -> ended.get());
     }
 
@@ -286,9 +286,9 @@ public final class RelayServer {
     }
 
     /** Ends all allocations and closes all ports. */
-    public CompletionStage<Void> stop(String why) {
+    public CompletionStage<Void> stop(String reason) {
         CompletableFuture<Void> stopped = new CompletableFuture<>();
-        onEach(loop -> loop.close(why))
+        onEach(loop -> loop.close(reason))
                 .whenComplete((closed, failure) ->
                         group.shutdownGracefully(0, 5, TimeUnit.SECONDS).addListener(ended -> stopped.complete(null)));
         return stopped;

@@ -21,7 +21,7 @@ final class StreamLeg extends ClientLeg implements CrossLoopForwarder.Forwardabl
     private final int limit;
     private @Nullable ByteBuf pending;
     private CrossLoopForwarder.@Nullable ProxyLeg forwardTo;
-    private boolean kept;
+    private boolean hasAllocation;
 
     StreamLeg(FiveTuple fiveTuple, Channel channel, DatagramBatcher loop, int limit) {
         super(fiveTuple);
@@ -34,7 +34,7 @@ final class StreamLeg extends ClientLeg implements CrossLoopForwarder.Forwardabl
      * Returns whether the client has an allocation, or this connection is spliced to a peer's connection (RFC 6062).
      */
     boolean isRetained() {
-        return kept;
+        return hasAllocation;
     }
 
     /** Returns the proxy on another event loop to which this client's messages are forwarded, or null. */
@@ -92,19 +92,19 @@ final class StreamLeg extends ClientLeg implements CrossLoopForwarder.Forwardabl
 
     @Override
     public void retained() {
-        kept = true;
+        hasAllocation = true;
     }
 
     @Override
     public void released() {
-        kept = false;
+        hasAllocation = false;
         channel.pipeline().fireUserEventTriggered(TurnStreamDecoder.RELEASED);
     }
 
     @Override
     public void splice(PeerConnection peer) {
         flush();
-        kept = true;
+        hasAllocation = true;
         SpliceHandler.join(channel, (TcpPeer) peer);
     }
 }

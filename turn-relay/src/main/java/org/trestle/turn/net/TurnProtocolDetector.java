@@ -132,9 +132,9 @@ final class TurnProtocolDetector extends ByteToMessageDecoder {
         ctx.pipeline().remove(this);
     }
 
-    private void refuse(ChannelHandlerContext ctx, NetCounters.Count why, ByteBuf in) {
+    private void refuse(ChannelHandlerContext ctx, NetCounters.Count counter, ByteBuf in) {
         in.skipBytes(in.readableBytes());
-        loop.counters().add(why, 1);
+        loop.counters().add(counter, 1);
         ctx.close();
     }
 

@@ -62,9 +62,9 @@ public final class TurnTls {
      * @throws GeneralSecurityException if this Java runtime lacks DTLS or the keys are unusable
      */
     public static TurnTls of(KeyManager keys) throws GeneralSecurityException, SSLException {
-        TurnTls made = new TurnTls(streams(keys), keys);
-        made.dtls.set(0, context(keys));
-        return made;
+        TurnTls created = new TurnTls(streams(keys), keys);
+        created.dtls.set(0, context(keys));
+        return created;
     }
 
     /**
@@ -138,9 +138,9 @@ public final class TurnTls {
             return known;
         }
         try {
-            SSLContext made = context(keys);
-            SSLContext other = dtls.compareAndExchange(index, null, made);
-            return other == null ? made : other;
+            SSLContext created = context(keys);
+            SSLContext other = dtls.compareAndExchange(index, null, created);
+            return other == null ? created : other;
         } catch (GeneralSecurityException unusable) {
             throw new SSLException("cannot create a DTLS context", unusable);
         }

@@ -73,7 +73,7 @@ final class UdpClientListener implements UdpSocket.Receiver {
         return first >= 20 && first <= 63;
     }
 
-    private void keep(UdpLeg leg) {
+    private void retain(UdpLeg leg) {
         TransportAddress client = leg.client;
         legs.put(client.high(), client.low(), client.port(), leg);
     }
@@ -114,7 +114,7 @@ final class UdpClientListener implements UdpSocket.Receiver {
 
         @Override
         public void retained() {
-            clients.keep(this);
+            clients.retain(this);
         }
 
         @Override

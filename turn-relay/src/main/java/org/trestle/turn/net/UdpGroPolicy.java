@@ -37,9 +37,9 @@ final class UdpGroPolicy {
         if (++reads < WINDOW_READS) {
             return false;
         }
-        boolean worth = datagrams >= MIN_DATAGRAMS_PER_RUN * runs;
+        boolean beneficial = datagrams >= MIN_DATAGRAMS_PER_RUN * runs;
         resetWindow();
-        if (!worth || unsupported || seen < pause) {
+        if (!beneficial || unsupported || seen < pause) {
             return false;
         }
         seen = 0;
@@ -56,9 +56,9 @@ final class UdpGroPolicy {
         if (++reads < WINDOW_READS) {
             return false;
         }
-        boolean worth = datagrams >= MIN_DATAGRAMS_PER_RUN * reads;
+        boolean beneficial = datagrams >= MIN_DATAGRAMS_PER_RUN * reads;
         resetWindow();
-        if (worth) {
+        if (beneficial) {
             pause = 0;
             return false;
         }

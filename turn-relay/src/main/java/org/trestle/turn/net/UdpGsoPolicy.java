@@ -20,8 +20,8 @@ final class UdpGsoPolicy {
     private int maxSegmentBytes;
     private int pause;
 
-    UdpGsoPolicy(boolean wanted) {
-        this.configuredMaxBytes = wanted ? ANY : 0;
+    UdpGsoPolicy(boolean enabled) {
+        this.configuredMaxBytes = enabled ? ANY : 0;
         this.maxSegmentBytes = configuredMaxBytes;
     }
 

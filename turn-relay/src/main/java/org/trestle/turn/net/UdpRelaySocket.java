@@ -50,14 +50,14 @@ final class UdpRelaySocket extends RelaySocket implements UdpSocket.Receiver {
     }
 
     private TransportAddress address(InetSocketAddress peer) {
-        int place = System.identityHashCode(peer) & ADDRESS_CACHE_SIZE - 1;
-        TransportAddress known = addresses[place];
-        if (peers[place] == peer && known != null) {
+        int cacheIndex = System.identityHashCode(peer) & ADDRESS_CACHE_SIZE - 1;
+        TransportAddress known = addresses[cacheIndex];
+        if (peers[cacheIndex] == peer && known != null) {
             return known;
         }
         TransportAddress address = TransportAddress.of(peer);
-        peers[place] = peer;
-        addresses[place] = address;
+        peers[cacheIndex] = peer;
+        addresses[cacheIndex] = address;
         return address;
     }
 

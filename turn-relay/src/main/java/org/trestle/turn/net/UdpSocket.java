@@ -220,8 +220,8 @@ public final class UdpSocket implements EpollIoHandle {
 
     private void fragment(boolean allowed) {
         try {
-            int how = allowed ? discovery : PMTUDISC_PROBE;
-            socket.setIntOpt(SOL_IP, IP_MTU_DISCOVER, how);
+            int discoveryMode = allowed ? discovery : PMTUDISC_PROBE;
+            socket.setIntOpt(SOL_IP, IP_MTU_DISCOVER, discoveryMode);
         } catch (IOException e) {
             dropped(1);
         }

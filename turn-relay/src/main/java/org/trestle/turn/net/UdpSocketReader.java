@@ -76,14 +76,14 @@ final class UdpSocketReader {
         for (int i = slot; i < slot + batch; i++) {
             in.incoming(i, i, 1);
         }
-        int asked = batch;
-        int count = DatagramSyscalls.recvmmsg(socket.intValue(), ipv6, in.array(), slot, asked);
+        int requested = batch;
+        int count = DatagramSyscalls.recvmmsg(socket.intValue(), ipv6, in.array(), slot, requested);
         if (count <= 0) {
             return false;
         }
         loop.memory().markUsed(count);
-        batch = count == asked
-                ? Math.min(DatagramBatcher.MAX_RECEIVE_BATCH, 2 * asked)
+        batch = count == requested
+                ? Math.min(DatagramBatcher.MAX_RECEIVE_BATCH, 2 * requested)
                 : Math.max(2, Math.min(batch, 2 * count));
         int runs = 0;
         long lastLow = 0;
@@ -105,7 +105,7 @@ final class UdpSocketReader {
         if (mayCoalesce && coalescing.shouldEnable(count, runs)) {
             coalesce(true);
         }
-        return count == asked;
+        return count == requested;
     }
 
     /** Receives runs of coalesced datagrams. Returns false if no more are pending. */
@@ -162,22 +162,22 @@ final class UdpSocketReader {
             return 1;
         }
         int datagrams = 0;
-        int apart = 0;
+        int copyOffset = 0;
         int end = 0;
         for (int from = 0; from < length; from += segment) {
             int size = Math.min(segment, length - from);
             int at = start + from;
             if (headroom && from > 0) {
                 // The preceding bytes belong to the previous datagram, so copy this one to a location with headroom.
-                if (apart == 0 || apart + size > end) {
+                if (copyOffset == 0 || copyOffset + size > end) {
                     int next = loop.memory().used();
                     loop.memory().markUsed(1);
-                    apart = PacketMemory.slot(next);
-                    end = apart + PacketMemory.SLOT_BYTES;
+                    copyOffset = PacketMemory.slot(next);
+                    end = copyOffset + PacketMemory.SLOT_BYTES;
                 }
-                view.setBytes(apart, view, at, size);
-                at = apart;
-                apart += size + PacketMemory.HEADROOM + PADDING;
+                view.setBytes(copyOffset, view, at, size);
+                at = copyOffset;
+                copyOffset += size + PacketMemory.HEADROOM + PADDING;
             }
             view.setIndex(at, at + size);
             receiver.received(view, high, low, port);

@@ -14,8 +14,8 @@ public record RelayedPorts(InetAddress address, int first, int last) {
 
     /** Returns whether the given address is this relay's address. */
     boolean isAt(long high, long low) {
-        TransportAddress here = TransportAddress.of(address, 0);
-        return here.high() == high && here.low() == low;
+        TransportAddress own = TransportAddress.of(address, 0);
+        return own.high() == high && own.low() == low;
     }
 
     /** Returns whether the port is in the range, or is {@link PeerPolicy#ANY_PORT}. */

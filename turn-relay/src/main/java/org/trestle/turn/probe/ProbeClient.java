@@ -98,11 +98,11 @@ final class ProbeClient implements Closeable {
             throw new ProbeFailedException(
                     RelayProbeResult.refused("relay " + target + " returned no relayed address", 0));
         }
-        TransportAddress got = address.address();
-        relayed = got;
+        TransportAddress reported = address.address();
+        relayed = reported;
         int seen = answer.find(AttributeType.XOR_MAPPED_ADDRESS);
         mapped = seen >= 0 && address.read(answer, seen) ? address.address() : null;
-        return got;
+        return reported;
     }
 
     /**
@@ -187,7 +187,7 @@ final class ProbeClient implements Closeable {
     }
 
     private RelayProbeResult refused(StunMethod method, int code) {
-        String why = switch (code) {
+        String explanation = switch (code) {
             case 300 -> "it is being drained, or is full";
             case 401 ->
                 "it does not accept the probe's credentials: check that it has the same keys and "
@@ -198,7 +198,7 @@ final class ProbeClient implements Closeable {
             default -> "\"turn refusals\" on its node shows the cause";
         };
         return RelayProbeResult.refused(
-                "refused: relay " + target + " answered " + code + " to " + method + ": " + why, code);
+                "refused: relay " + target + " answered " + code + " to " + method + ": " + explanation, code);
     }
 
     private static int code(StunMessage answer) {

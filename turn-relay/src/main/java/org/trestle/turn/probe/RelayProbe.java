@@ -32,30 +32,30 @@ public final class RelayProbe {
     public RelayProbeResult run(ProbeTarget first, ProbeTarget second) {
         try (ProbeClient one = new ProbeClient(first, login, random, timeoutFactor);
                 ProbeClient other = new ProbeClient(second, login, random, timeoutFactor)) {
-            TransportAddress here = one.allocate();
-            TransportAddress there = other.allocate();
-            one.permit(there);
-            other.permit(here);
+            TransportAddress firstRelayed = one.allocate();
+            TransportAddress secondRelayed = other.allocate();
+            one.permit(secondRelayed);
+            other.permit(firstRelayed);
             byte[] data = new byte[PAYLOAD_BYTES];
             random.nextBytes(data);
-            long begun = System.nanoTime();
-            if (!delivers(one, there, other, data)) {
-                return RelayProbeResult.nothing(
-                        "nothing arrived: packets from the relayed address " + here + " of " + first + " do not reach "
-                                + there + " of " + second + ": does a firewall drop UDP to or from the relayed ports?");
+            long startNanos = System.nanoTime();
+            if (!delivers(one, secondRelayed, other, data)) {
+                return RelayProbeResult.nothing("nothing arrived: packets from the relayed address " + firstRelayed
+                        + " of " + first + " do not reach " + secondRelayed + " of " + second
+                        + ": does a firewall drop UDP to or from the relayed ports?");
             }
             random.nextBytes(data);
-            if (!delivers(other, here, one, data)) {
+            if (!delivers(other, firstRelayed, one, data)) {
                 return RelayProbeResult.lost(
-                        "reply lost: packets go from " + here + " of " + first + " to " + there + " of "
+                        "reply lost: packets go from " + firstRelayed + " of " + first + " to " + secondRelayed + " of "
                                 + second + ", but none comes back: does a firewall drop UDP from the relayed ports of "
                                 + second.name() + " or to those of " + first.name()
                                 + ", or is the public address of " + first.name() + " wrong (\"turn public-ip\")?");
             }
-            long millis = (System.nanoTime() - begun) / 1_000_000;
+            long millis = (System.nanoTime() - startNanos) / 1_000_000;
             return RelayProbeResult.relayed(
-                    "relayed: " + first + " with " + here + ", " + second + " with " + there + ", there and back in "
-                            + millis + " ms",
+                    "relayed: " + first + " with " + firstRelayed + ", " + second + " with " + secondRelayed
+                            + ", there and back in " + millis + " ms",
                     millis);
         } catch (ProbeClient.ProbeFailedException stopped) {
             return stopped.verdict();

@@ -12,7 +12,7 @@ import org.trestle.turn.stun.TransportAddress;
  * 8016 section 3.1.
  */
 final class AllocateHandler {
-    private final Relay.Dependencies parts;
+    private final Relay.Dependencies dependencies;
     private final TurnResponder answers;
     private final AllocationTable allocations;
     private final RelaySocketAllocator endpoints;
@@ -22,19 +22,19 @@ final class AllocateHandler {
     private @Nullable TransportAddress advertisedIpv6;
 
     AllocateHandler(
-            Relay.Dependencies parts,
+            Relay.Dependencies dependencies,
             TurnResponder answers,
             AllocationTable allocations,
             RelaySocketAllocator endpoints,
             PortReservations reservations,
             MobilityTickets tickets) {
-        this.parts = parts;
+        this.dependencies = dependencies;
         this.answers = answers;
         this.allocations = allocations;
         this.endpoints = endpoints;
         this.reservations = reservations;
         this.tickets = tickets;
-        advertise(parts.settings().publicIpv4(), parts.settings().publicIpv6());
+        advertise(dependencies.settings().publicIpv4(), dependencies.settings().publicIpv6());
     }
 
     /** Sets the IP addresses that are advertised to clients in new relayed addresses. */
@@ -49,7 +49,7 @@ final class AllocateHandler {
 
     void handle(AuthenticatedRequest request) {
         Allocation existing = request.leg().allocation;
-        if (existing != null && existing.isOpen(parts.clock().nanos())) {
+        if (existing != null && existing.isOpen(dependencies.clock().nanos())) {
             if (existing.wasCreatedBy(request)) {
                 succeed(request, existing);
             } else {
@@ -64,7 +64,7 @@ final class AllocateHandler {
         RelayRefusal validate = validate(parsed, request);
         if (validate != null) {
             answers.refuse(request, validate, parsed.errorDetail);
-        } else if (parts.alternates().isDraining()) {
+        } else if (dependencies.alternates().isDraining()) {
             refuseWhileDraining(request);
         } else {
             allocate(request, parsed);
@@ -73,7 +73,7 @@ final class AllocateHandler {
 
     private void refuseWhileDraining(AuthenticatedRequest request) {
         TransportAddress alternate =
-                parts.alternates().alternateFor(request.leg().fiveTuple());
+                dependencies.alternates().alternateFor(request.leg().fiveTuple());
         if (alternate == null) {
             answers.refuse(request, RelayRefusal.DRAINING_ALONE, "");
         } else {
@@ -81,15 +81,17 @@ final class AllocateHandler {
         }
     }
 
-    private void redirect(AuthenticatedRequest request, RelayRefusal reason, String why, TransportAddress alternate) {
-        answers.tryAlternate(request, reason, why, alternate, parts.alternates().nameAt(alternate));
+    private void redirect(
+            AuthenticatedRequest request, RelayRefusal reason, String detail, TransportAddress alternate) {
+        answers.tryAlternate(
+                request, reason, detail, alternate, dependencies.alternates().nameAt(alternate));
     }
 
     private @Nullable RelayRefusal validate(AllocateRequest parsed, AuthenticatedRequest request) {
         if (parsed.transport < 0 || parsed.malformed) {
             return badRequest(parsed, parsed.malformed ? "an attribute of the wrong length" : "no REQUESTED-TRANSPORT");
         }
-        if (!parsed.isUdp() && !(parsed.isTcp() && parts.settings().tcpRelay())) {
+        if (!parsed.isUdp() && !(parsed.isTcp() && dependencies.settings().tcpRelay())) {
             return RelayRefusal.UNSUPPORTED_TRANSPORT;
         }
         if (parsed.isTcp()
@@ -121,7 +123,7 @@ final class AllocateHandler {
         if (parsed.ticketLength > 0) {
             return badRequest(parsed, "MOBILITY-TICKET that is not empty");
         }
-        return parsed.ticketLength == 0 && !parts.settings().mobility() ? RelayRefusal.MOBILITY_FORBIDDEN : null;
+        return parsed.ticketLength == 0 && !dependencies.settings().mobility() ? RelayRefusal.MOBILITY_FORBIDDEN : null;
     }
 
     private static RelayRefusal badRequest(AllocateRequest parsed, String errorDetail) {
@@ -134,7 +136,7 @@ final class AllocateHandler {
     }
 
     private boolean offers(AddressFamily family) {
-        return advertisedAddress(family) != null && parts.sockets().supports(family);
+        return advertisedAddress(family) != null && dependencies.sockets().supports(family);
     }
 
     private void allocate(AuthenticatedRequest request, AllocateRequest parsed) {
@@ -148,7 +150,7 @@ final class AllocateHandler {
                 return;
             }
         }
-        RelayRefusal full = parts.quotas().acquire(account, client);
+        RelayRefusal full = dependencies.quotas().acquire(account, client);
         if (full != null) {
             endpoints.close(reserved == null ? null : reserved.socket());
             refuse(request, full);
@@ -162,7 +164,7 @@ final class AllocateHandler {
             use(allocation, reserved.family(), reserved.socket());
         }
         if (noSocket != null) {
-            parts.quotas().release(account, client);
+            dependencies.quotas().release(account, client);
             refuse(request, noSocket);
             return;
         }
@@ -175,8 +177,9 @@ final class AllocateHandler {
      */
     private void refuse(AuthenticatedRequest request, RelayRefusal reason) {
         boolean full = reason == RelayRefusal.NO_PORTS || reason == RelayRefusal.TOTAL_QUOTA;
-        TransportAddress other =
-                full ? parts.alternates().alternateWithCapacity(request.leg().fiveTuple()) : null;
+        TransportAddress other = full
+                ? dependencies.alternates().alternateWithCapacity(request.leg().fiveTuple())
+                : null;
         if (other == null) {
             answers.refuse(request, reason, "");
         } else {
@@ -188,12 +191,12 @@ final class AllocateHandler {
     private PortReservations.@Nullable ClaimedSocket reserved(AuthenticatedRequest request, String account) {
         int at = request.message().find(AttributeType.RESERVATION_TOKEN);
         long token = request.message().bytes().getLong(at);
-        return reservations.claim(token, account, parts.clock().nanos());
+        return reservations.claim(token, account, dependencies.clock().nanos());
     }
 
     private void begin(AuthenticatedRequest request, AllocateRequest parsed, Allocation allocation) {
         allocation.grantedSeconds = lifetime(parsed.lifetime);
-        allocation.extend(null, parts.clock().nanos() + allocation.grantedSeconds * 1_000_000_000L);
+        allocation.extend(null, dependencies.clock().nanos() + allocation.grantedSeconds * 1_000_000_000L);
         if (parsed.ticketLength == 0) {
             allocation.ticket = tickets.create(allocation.id());
         }
@@ -215,11 +218,11 @@ final class AllocateHandler {
     }
 
     /** Returns the requested lifetime, clamped between the default and the maximum (RFC 8656 section 7.2). */
-    int lifetime(long wanted) {
-        int minimum = parts.settings().defaultLifetime();
-        return wanted < minimum
+    int lifetime(long requestedSeconds) {
+        int minimum = dependencies.settings().defaultLifetime();
+        return requestedSeconds < minimum
                 ? minimum
-                : (int) Math.min(wanted, parts.settings().maxLifetime());
+                : (int) Math.min(requestedSeconds, dependencies.settings().maxLifetime());
     }
 
     private @Nullable RelayRefusal open(AllocateRequest parsed, Allocation allocation) {
@@ -255,17 +258,17 @@ final class AllocateHandler {
     private @Nullable RelayRefusal openPair(Allocation allocation, AddressFamily family) {
         String account = allocation.user().account();
         TransportAddress client = allocation.openedFrom();
-        RelayRefusal full = parts.quotas().acquire(account, client);
+        RelayRefusal full = dependencies.quotas().acquire(account, client);
         if (full != null) {
             return full;
         }
         RelaySocketAllocator.Pair pair = endpoints.openPair(family);
         if (pair == null) {
-            parts.quotas().release(account, client);
+            dependencies.quotas().release(account, client);
             return RelayRefusal.NO_PORTS;
         }
         allocation.reservationToken = reservations.reserve(
-                pair.next(), family, account, client, parts.clock().nanos());
+                pair.next(), family, account, client, dependencies.clock().nanos());
         use(allocation, family, pair.even());
         return null;
     }

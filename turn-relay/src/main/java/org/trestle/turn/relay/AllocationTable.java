@@ -15,7 +15,7 @@ import org.trestle.turn.stun.TransportAddress;
 final class AllocationTable {
     private static final AtomicLong IDS = new AtomicLong();
 
-    private final Relay.Dependencies parts;
+    private final Relay.Dependencies dependencies;
     private final RelayCounters counters;
     private final RelaySocketAllocator endpoints;
     private final TcpPeerHandler tcpPeers;
@@ -24,8 +24,11 @@ final class AllocationTable {
     private final Map<Long, Allocation> mobile = new HashMap<>();
 
     AllocationTable(
-            Relay.Dependencies parts, RelayCounters counters, RelaySocketAllocator endpoints, TcpPeerHandler tcpPeers) {
-        this.parts = parts;
+            Relay.Dependencies dependencies,
+            RelayCounters counters,
+            RelaySocketAllocator endpoints,
+            TcpPeerHandler tcpPeers) {
+        this.dependencies = dependencies;
         this.counters = counters;
         this.endpoints = endpoints;
         this.tcpPeers = tcpPeers;
@@ -33,13 +36,13 @@ final class AllocationTable {
 
     /** Creates an allocation without sockets. {@link #open} registers it. */
     Allocation create(AuthenticatedRequest request) {
-        long rate = parts.settings().bytesPerSecond();
+        long rate = dependencies.settings().bytesPerSecond();
         return new Allocation(
                 IDS.incrementAndGet(),
                 request,
                 BandwidthLimiter.of(rate),
-                parts.quotas().bandwidth(request.proof().user().account()),
-                parts.clock().epochMillis());
+                dependencies.quotas().bandwidth(request.proof().user().account()),
+                dependencies.clock().epochMillis());
     }
 
     void open(Allocation allocation) {
@@ -52,7 +55,7 @@ final class AllocationTable {
         counters.add(Count.ALLOCATIONS_OPENED, 1);
         counters.add(Count.ALLOCATIONS_NOW, 1);
         counters.add(allocation.leg.fiveTuple().transport(), 1);
-        parts.events().opened(allocation.view(parts.clock().nanos()));
+        dependencies.events().opened(allocation.view(dependencies.clock().nanos()));
     }
 
     /** Moves {@code allocation} to another five-tuple (RFC 8016). */
@@ -72,11 +75,11 @@ final class AllocationTable {
         return all.size();
     }
 
-    void end(Allocation allocation, String why) {
+    void end(Allocation allocation, String reason) {
         if (allocation.index < 0) {
             return;
         }
-        AllocationView last = allocation.view(parts.clock().nanos());
+        AllocationView last = allocation.view(dependencies.clock().nanos());
         Allocation moved = all.remove(all.size() - 1);
         if (moved != allocation) {
             all.set(allocation.index, moved);
@@ -89,10 +92,10 @@ final class AllocationTable {
         endpoints.close(allocation.ipv6);
         endpoints.close(allocation.listener);
         detach(allocation);
-        parts.quotas().release(allocation.user().account(), allocation.openedFrom());
+        dependencies.quotas().release(allocation.user().account(), allocation.openedFrom());
         counters.add(Count.ALLOCATIONS_NOW, -1);
         counters.add(allocation.leg.fiveTuple().transport(), -1);
-        parts.events().closed(last, why);
+        dependencies.events().closed(last, reason);
     }
 
     /** Releases one address of a dual allocation and keeps the other. */
@@ -109,7 +112,7 @@ final class AllocationTable {
     }
 
     void tick(long now) {
-        long millis = parts.clock().epochMillis();
+        long millis = dependencies.clock().epochMillis();
         for (int i = all.size() - 1; i >= 0; i--) {
             Allocation allocation = all.get(i);
             if (!allocation.isOpen(now)) {
@@ -132,32 +135,32 @@ final class AllocationTable {
     }
 
     void forEach(Consumer<AllocationView> reader) {
-        long now = parts.clock().nanos();
+        long now = dependencies.clock().nanos();
         all.forEach(allocation -> reader.accept(allocation.view(now)));
     }
 
-    boolean end(long id, String why) {
+    boolean end(long id, String reason) {
         for (Allocation allocation : all) {
             if (allocation.id() == id) {
-                end(allocation, why);
+                end(allocation, reason);
                 return true;
             }
         }
         return false;
     }
 
-    int endDatagramsTo(TransportAddress server, String why) {
-        List<Allocation> gone = all.stream()
+    int endDatagramsTo(TransportAddress server, String reason) {
+        List<Allocation> ending = all.stream()
                 .filter(allocation -> !allocation.leg.transport().isStream()
                         && allocation.leg.fiveTuple().server().equals(server))
                 .toList();
-        gone.forEach(allocation -> end(allocation, why));
-        return gone.size();
+        ending.forEach(allocation -> end(allocation, reason));
+        return ending.size();
     }
 
-    void close(String why) {
+    void close(String reason) {
         while (!all.isEmpty()) {
-            end(all.get(all.size() - 1), why);
+            end(all.get(all.size() - 1), reason);
         }
     }
 

@@ -38,14 +38,14 @@ final class MediaForwarder {
     private final StunWriter writer = new StunWriter();
     private final XorAddress address = new XorAddress();
 
-    MediaForwarder(Relay.Dependencies parts, RelayCounters counters, KnownAttributes known, long seed) {
-        this.clock = parts.clock();
-        this.policy = parts.peers();
-        this.events = parts.events();
-        this.total = parts.quotas().totalBandwidth();
+    MediaForwarder(Relay.Dependencies dependencies, RelayCounters counters, KnownAttributes known, long seed) {
+        this.clock = dependencies.clock();
+        this.policy = dependencies.peers();
+        this.events = dependencies.events();
+        this.total = dependencies.quotas().totalBandwidth();
         this.counters = counters;
         this.known = known;
-        this.allocator = parts.allocator();
+        this.allocator = dependencies.allocator();
         this.transactions = new SplittableRandom(seed);
     }
 

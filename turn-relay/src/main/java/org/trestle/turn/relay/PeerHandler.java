@@ -12,15 +12,15 @@ import org.trestle.turn.stun.XorAddress;
 final class PeerHandler {
     private static final String UNREADABLE = "malformed XOR-PEER-ADDRESS";
 
-    private final Relay.Dependencies parts;
+    private final Relay.Dependencies dependencies;
     private final TurnResponder answers;
     private final XorAddress peer = new XorAddress();
 
     /** The reason why the most recently checked peer was refused. */
     private String errorDetail = "";
 
-    PeerHandler(Relay.Dependencies parts, TurnResponder answers) {
-        this.parts = parts;
+    PeerHandler(Relay.Dependencies dependencies, TurnResponder answers) {
+        this.dependencies = dependencies;
         this.answers = answers;
     }
 
@@ -74,7 +74,7 @@ final class PeerHandler {
             answers.refuse(request, RelayRefusal.BAD_REQUEST, "a peer and a channel of 0x4000 to 0x4FFF are needed");
             return;
         }
-        long policyVersion = parts.peers().version();
+        long policyVersion = dependencies.peers().version();
         RelayRefusal refusal = checkPeerAndPort(allocation, message, at);
         if (refusal != null) {
             answers.refuse(request, refusal, errorDetail);
@@ -107,9 +107,9 @@ final class PeerHandler {
             errorDetail = "an IPv4 address in IPv6 form: " + peer.address();
             return RelayRefusal.PEER_FORBIDDEN;
         }
-        String why = parts.peers().denialReason(peer.high(), peer.low(), port, allocation.isTcp());
-        if (why != null) {
-            errorDetail = peer.address() + ": " + why;
+        String denial = dependencies.peers().denialReason(peer.high(), peer.low(), port, allocation.isTcp());
+        if (denial != null) {
+            errorDetail = peer.address() + ": " + denial;
             return RelayRefusal.PEER_FORBIDDEN;
         }
         return null;
@@ -140,7 +140,7 @@ final class PeerHandler {
     }
 
     private @Nullable RelayRefusal bind(Allocation allocation, int number, AddressFamily family, long policyVersion) {
-        long now = parts.clock().nanos();
+        long now = dependencies.clock().nanos();
         allocation.channels.sweep(now);
         ChannelBinding binding = allocation.channels.find(number);
         ChannelBinding samePeer = allocation.channels.find(peer.high(), peer.low(), peer.port());
@@ -155,7 +155,7 @@ final class PeerHandler {
         }
         boolean newPermission = allocation.permissions.find(peer.high(), peer.low()) == null;
         boolean fullOfChannels = binding == null
-                && allocation.channels.size() >= parts.settings().maxChannels();
+                && allocation.channels.size() >= dependencies.settings().maxChannels();
         if (fullOfChannels || !hasRoom(allocation, newPermission ? 1 : 0)) {
             return RelayRefusal.TOO_MANY_PERMISSIONS;
         }
@@ -170,9 +170,9 @@ final class PeerHandler {
     }
 
     private boolean hasRoom(Allocation allocation, int more) {
-        int limit = parts.settings().maxPermissions();
+        int limit = dependencies.settings().maxPermissions();
         if (more > 0 && allocation.permissions.size() + more > limit) {
-            allocation.permissions.sweep(parts.clock().nanos());
+            allocation.permissions.sweep(dependencies.clock().nanos());
         }
         return more == 0 || allocation.permissions.size() + more <= limit;
     }
@@ -180,12 +180,12 @@ final class PeerHandler {
     private Permission permit(Allocation allocation, XorAddress address) {
         Permission permission = allocation.permissions.find(address.high(), address.low());
         if (permission == null) {
-            boolean dependsOnPort = parts.peers().dependsOnPort(address.high(), address.low());
+            boolean dependsOnPort = dependencies.peers().dependsOnPort(address.high(), address.low());
             permission = new Permission(address.high(), address.low(), dependsOnPort);
-            permission.refresh(parts.clock().nanos());
+            permission.refresh(dependencies.clock().nanos());
             allocation.permissions.add(permission);
         }
-        permission.refresh(parts.clock().nanos());
+        permission.refresh(dependencies.clock().nanos());
         return permission;
     }
 }

@@ -10,19 +10,19 @@ import org.trestle.turn.stun.StunWriter;
  * Handles Refresh requests (RFC 8656 section 8.2), including those of a client that has moved (RFC 8016 section 3.2).
  */
 final class RefreshHandler {
-    private final Relay.Dependencies parts;
+    private final Relay.Dependencies dependencies;
     private final TurnResponder answers;
     private final AllocationTable allocations;
     private final MobilityTickets tickets;
     private final AllocateHandler allocate;
 
     RefreshHandler(
-            Relay.Dependencies parts,
+            Relay.Dependencies dependencies,
             TurnResponder answers,
             AllocationTable allocations,
             MobilityTickets tickets,
             AllocateHandler allocate) {
-        this.parts = parts;
+        this.dependencies = dependencies;
         this.answers = answers;
         this.allocations = allocations;
         this.tickets = tickets;
@@ -41,7 +41,7 @@ final class RefreshHandler {
                 return;
             }
         }
-        if (allocation == null || !allocation.isOpen(parts.clock().nanos())) {
+        if (allocation == null || !allocation.isOpen(dependencies.clock().nanos())) {
             answers.refuse(request, RelayRefusal.ALLOCATION_MISMATCH, "no allocation to refresh");
             return;
         }
@@ -54,7 +54,7 @@ final class RefreshHandler {
 
     /** Returns the allocation for a ticket that arrived on a new five-tuple, or null if the request was refused. */
     private @Nullable Allocation moved(AuthenticatedRequest request, byte[] ticket) {
-        if (!parts.settings().mobility()) {
+        if (!dependencies.settings().mobility()) {
             answers.refuse(request, RelayRefusal.MOBILITY_FORBIDDEN, "");
             return null;
         }
@@ -75,10 +75,10 @@ final class RefreshHandler {
 
     private void refresh(AuthenticatedRequest request, Allocation allocation, boolean moved) {
         StunMessage message = request.message();
-        long wanted = message.number(AttributeType.LIFETIME, 4, 4);
+        long requestedSeconds = message.number(AttributeType.LIFETIME, 4, 4);
         long wantedFamily = message.number(AttributeType.REQUESTED_ADDRESS_FAMILY, 1, 4);
         boolean hasFamily = message.has(AttributeType.REQUESTED_ADDRESS_FAMILY);
-        if ((wanted < 0 && message.has(AttributeType.LIFETIME)) || (wantedFamily < 0 && hasFamily)) {
+        if ((requestedSeconds < 0 && message.has(AttributeType.LIFETIME)) || (wantedFamily < 0 && hasFamily)) {
             answers.refuse(
                     request, RelayRefusal.BAD_REQUEST, "LIFETIME or REQUESTED-ADDRESS-FAMILY of the wrong length");
             return;
@@ -94,14 +94,14 @@ final class RefreshHandler {
         if (moved) {
             allocations.move(allocation, request.leg());
         }
-        int lifetime = wanted == 0 ? 0 : allocate.lifetime(wanted);
+        int lifetime = requestedSeconds == 0 ? 0 : allocate.lifetime(requestedSeconds);
         StunWriter answer = answers.success(request).number(AttributeType.LIFETIME, lifetime);
         if (lifetime == 0) {
             answers.send(request);
             delete(allocation, family);
             return;
         }
-        allocation.extend(family, parts.clock().nanos() + lifetime * 1_000_000_000L);
+        allocation.extend(family, dependencies.clock().nanos() + lifetime * 1_000_000_000L);
         if (moved) {
             byte[] next = tickets.create(allocation.id());
             allocation.ticket = next;

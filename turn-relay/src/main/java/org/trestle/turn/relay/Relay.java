@@ -71,7 +71,7 @@ public final class Relay {
             AttributeType.RESERVATION_TOKEN);
 
     private final int index;
-    private final Dependencies parts;
+    private final Dependencies dependencies;
     private final RelayCounters counters = new RelayCounters();
     private final KnownAttributes known;
     private final StunMessage message = new StunMessage();
@@ -90,36 +90,38 @@ public final class Relay {
      * @param index the index of this event loop among those that share the ports, 0 to 255
      * @param random a cryptographic source for tokens, tickets and IDs
      */
-    public Relay(int index, Dependencies parts, SecureRandom random) {
+    public Relay(int index, Dependencies dependencies, SecureRandom random) {
         if (index < 0 || index > 0xff) {
             throw new IllegalArgumentException("the relay index must be 0 to 255, not " + index);
         }
         this.index = index;
-        this.parts = parts;
-        this.known = known(parts);
-        TurnNonces nonces = new TurnNonces(parts.settings().nonceLifetime(), parts.nonceSecret());
+        this.dependencies = dependencies;
+        this.known = known(dependencies);
+        TurnNonces nonces = new TurnNonces(dependencies.settings().nonceLifetime(), dependencies.nonceSecret());
         ChallengeRateLimiter limit = new ChallengeRateLimiter(
-                parts.settings().challengesPerSecond(), parts.clock().nanos(), random);
+                dependencies.settings().challengesPerSecond(),
+                dependencies.clock().nanos(),
+                random);
         MessageIntegrity integrity = new MessageIntegrity();
-        RelaySocketAllocator endpoints = new RelaySocketAllocator(parts.ports(), parts.sockets());
+        RelaySocketAllocator endpoints = new RelaySocketAllocator(dependencies.ports(), dependencies.sockets());
         MobilityTickets tickets = new MobilityTickets(index, random);
-        answers = new TurnResponder(parts, counters, nonces, limit, integrity);
-        authenticator = new TurnAuthenticator(parts, nonces, integrity, answers);
-        media = new MediaForwarder(parts, counters, known, random.nextLong());
-        peers = new PeerHandler(parts, answers);
-        tcpPeers = new TcpPeerHandler(index, random, parts, counters, answers, peers);
-        allocations = new AllocationTable(parts, counters, endpoints, tcpPeers);
-        reservations = new PortReservations(index, random, endpoints, parts.quotas());
-        allocate = new AllocateHandler(parts, answers, allocations, endpoints, reservations, tickets);
-        refresh = new RefreshHandler(parts, answers, allocations, tickets, allocate);
+        answers = new TurnResponder(dependencies, counters, nonces, limit, integrity);
+        authenticator = new TurnAuthenticator(dependencies, nonces, integrity, answers);
+        media = new MediaForwarder(dependencies, counters, known, random.nextLong());
+        peers = new PeerHandler(dependencies, answers);
+        tcpPeers = new TcpPeerHandler(index, random, dependencies, counters, answers, peers);
+        allocations = new AllocationTable(dependencies, counters, endpoints, tcpPeers);
+        reservations = new PortReservations(index, random, endpoints, dependencies.quotas());
+        allocate = new AllocateHandler(dependencies, answers, allocations, endpoints, reservations, tickets);
+        refresh = new RefreshHandler(dependencies, answers, allocations, tickets, allocate);
     }
 
-    private static KnownAttributes known(Dependencies parts) {
+    private static KnownAttributes known(Dependencies dependencies) {
         KnownAttributes known = KNOWN;
-        if (parts.sockets().canSetDontFragment()) {
+        if (dependencies.sockets().canSetDontFragment()) {
             known = known.and(AttributeType.DONT_FRAGMENT);
         }
-        return parts.settings().tcpRelay() ? known.and(AttributeType.CONNECTION_ID) : known;
+        return dependencies.settings().tcpRelay() ? known.and(AttributeType.CONNECTION_ID) : known;
     }
 
     /**
@@ -209,7 +211,7 @@ public final class Relay {
             return;
         }
         int owningLoop = owningLoop(leg, method);
-        if (owningLoop == index || !parts.neighbours().forward(owningLoop, leg, bytes)) {
+        if (owningLoop == index || !dependencies.neighbours().forward(owningLoop, leg, bytes)) {
             handle(method, request);
         }
     }
@@ -270,7 +272,7 @@ public final class Relay {
 
     private void handleAllocationRequest(StunMethod method, AuthenticatedRequest request) {
         Allocation allocation = request.leg().allocation;
-        if (allocation == null || !allocation.isOpen(parts.clock().nanos())) {
+        if (allocation == null || !allocation.isOpen(dependencies.clock().nanos())) {
             answers.refuse(request, RelayRefusal.ALLOCATION_MISMATCH, "no allocation on this five-tuple");
         } else if (!allocation.user().username().equals(request.proof().user().username())) {
             answers.refuse(request, RelayRefusal.WRONG_CREDENTIALS, "");
@@ -298,7 +300,7 @@ public final class Relay {
     }
 
     private @Nullable TransportAddress advertisedSource(@Nullable Allocation receiver, long high, long low, int port) {
-        return receiver == null ? null : routes.sourceFor(receiver, parts.ports(), high, low, port);
+        return receiver == null ? null : routes.sourceFor(receiver, dependencies.ports(), high, low, port);
     }
 
     /** Handles a connection accepted from a peer (RFC 6062 section 5.3). */
@@ -342,7 +344,7 @@ public final class Relay {
      * Removes expired state. Call this about once per second. Expired state is never used, however late the call is.
      */
     public void tick() {
-        long now = parts.clock().nanos();
+        long now = dependencies.clock().nanos();
         allocations.tick(now);
         reservations.tick(now);
         tcpPeers.tick(now);
@@ -354,8 +356,8 @@ public final class Relay {
     }
 
     /** Ends the allocation with this ID if it belongs to this relay. */
-    public boolean end(long allocationId, String why) {
-        return allocations.end(allocationId, why);
+    public boolean end(long allocationId, String reason) {
+        return allocations.end(allocationId, reason);
     }
 
     /**
@@ -363,8 +365,8 @@ public final class Relay {
      *
      * @return the number of allocations that ended
      */
-    public int endDatagramsTo(TransportAddress server, String why) {
-        return allocations.endDatagramsTo(server, why);
+    public int endDatagramsTo(TransportAddress server, String reason) {
+        return allocations.endDatagramsTo(server, reason);
     }
 
     /** Sets the addresses advertised for new allocations. Null disables an address family. */
@@ -382,8 +384,8 @@ public final class Relay {
     }
 
     /** Ends all allocations and reservations. */
-    public void close(String why) {
-        allocations.close(why);
+    public void close(String reason) {
+        allocations.close(reason);
         reservations.close();
     }
 

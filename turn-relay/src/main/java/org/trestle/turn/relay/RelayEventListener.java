@@ -11,8 +11,8 @@ public interface RelayEventListener {
 
     void opened(AllocationView allocation);
 
-    /** @param why a description, for example {@code the client ended it} */
-    void closed(AllocationView allocation, String why);
+    /** @param description a description, for example {@code the client ended it} */
+    void closed(AllocationView allocation, String description);
 
     /**
      * Called when a request was refused.
@@ -31,7 +31,7 @@ public interface RelayEventListener {
         public void opened(AllocationView allocation) {}
 
         @Override
-        public void closed(AllocationView allocation, String why) {}
+        public void closed(AllocationView allocation, String description) {}
 
         @Override
         public void refused(FiveTuple client, @Nullable String username, RelayRefusal reason, String detail) {}

@@ -26,7 +26,7 @@ final class TcpPeerHandler {
 
     private final int index;
     private final SecureRandom random;
-    private final Relay.Dependencies parts;
+    private final Relay.Dependencies dependencies;
     private final RelayCounters counters;
     private final TurnResponder answers;
     private final PeerHandler peers;
@@ -54,13 +54,13 @@ final class TcpPeerHandler {
     TcpPeerHandler(
             int index,
             SecureRandom random,
-            Relay.Dependencies parts,
+            Relay.Dependencies dependencies,
             RelayCounters counters,
             TurnResponder answers,
             PeerHandler peers) {
         this.index = index;
         this.random = random;
-        this.parts = parts;
+        this.dependencies = dependencies;
         this.counters = counters;
         this.answers = answers;
         this.peers = peers;
@@ -88,7 +88,7 @@ final class TcpPeerHandler {
         List<Link> own = of(allocation);
         if (own.stream().anyMatch(link -> link.peer.equals(peer))) {
             answers.refuse(request, RelayRefusal.CONNECTION_EXISTS, peer.toString());
-        } else if (own.size() >= parts.settings().maxConnections()) {
+        } else if (own.size() >= dependencies.settings().maxConnections()) {
             answers.refuse(request, RelayRefusal.TOO_MANY_PERMISSIONS, "");
         } else {
             connect(new PendingConnect(request), listener, open(allocation, peer));
@@ -109,7 +109,7 @@ final class TcpPeerHandler {
     }
 
     private void connect(PendingConnect pending, RelayListener listener, Link link) {
-        parts.sockets().connect(listener, link.peer, connection -> connected(pending, link, connection));
+        dependencies.sockets().connect(listener, link.peer, connection -> connected(pending, link, connection));
     }
 
     private void connected(PendingConnect pending, Link link, @Nullable PeerConnection connection) {
@@ -128,7 +128,7 @@ final class TcpPeerHandler {
             return;
         }
         link.connection = connection;
-        link.deadline = parts.clock().nanos() + BIND_TIMEOUT_NANOS;
+        link.deadline = dependencies.clock().nanos() + BIND_TIMEOUT_NANOS;
         begin(pending, StunClass.SUCCESS).number(AttributeType.CONNECTION_ID, link.id);
         answers.finish(pending.leg(), pending.proof(), pending.fingerprint());
     }
@@ -140,7 +140,7 @@ final class TcpPeerHandler {
     /** Handles an incoming connection from a peer (RFC 6062 section 5.3). */
     void accepted(RelayListener listener, PeerConnection connection, TransportAddress peer) {
         Allocation allocation = listener.allocation;
-        long now = parts.clock().nanos();
+        long now = dependencies.clock().nanos();
         if (allocation == null || !mayConnect(allocation, peer, now)) {
             counters.add(DropReason.NO_PERMISSION);
             connection.close();
@@ -160,7 +160,7 @@ final class TcpPeerHandler {
         return allocation.isOpen(now)
                 && permission != null
                 && permission.isAlive(now)
-                && of(allocation).size() < parts.settings().maxConnections();
+                && of(allocation).size() < dependencies.settings().maxConnections();
     }
 
     /** Handles a ConnectionBind request (RFC 6062 section 5.4). */

@@ -43,11 +43,12 @@ final class TurnAuthenticator {
     private final RelayClock clock;
     private @Nullable String withdrawn;
 
-    TurnAuthenticator(Relay.Dependencies parts, TurnNonces nonces, MessageIntegrity integrity, TurnResponder answers) {
-        this.credentials = parts.credentials();
-        this.realmText = parts.settings().realm();
+    TurnAuthenticator(
+            Relay.Dependencies dependencies, TurnNonces nonces, MessageIntegrity integrity, TurnResponder answers) {
+        this.credentials = dependencies.credentials();
+        this.realmText = dependencies.settings().realm();
         this.realm = realmText.getBytes(StandardCharsets.UTF_8);
-        this.clock = parts.clock();
+        this.clock = dependencies.clock();
         this.nonces = nonces;
         this.integrity = integrity;
         this.answers = answers;
@@ -66,9 +67,9 @@ final class TurnAuthenticator {
         byte[] nonce = request.value(AttributeType.NONCE);
         byte[] claimedRealm = request.value(AttributeType.REALM);
         String displayName = name == null ? null : new String(name, StandardCharsets.UTF_8);
-        String wrong = validateAttributes(name, hash, nonce, claimedRealm);
-        if (nonce == null || !wrong.isEmpty()) {
-            answers.refuseUnauthenticated(leg, request, displayName, RelayRefusal.BAD_REQUEST, wrong);
+        String attributeError = validateAttributes(name, hash, nonce, claimedRealm);
+        if (nonce == null || !attributeError.isEmpty()) {
+            answers.refuseUnauthenticated(leg, request, displayName, RelayRefusal.BAD_REQUEST, attributeError);
             return null;
         }
         PasswordAlgorithm algorithm = algorithm(request, nonce);

@@ -121,13 +121,13 @@ final class TurnNonces {
      */
     private byte[] keyOf(long slot) {
         long era = slot / SLOTS_PER_ERA;
-        int place = (int) era & 1;
-        if (eras[place] != era) {
+        int cacheIndex = (int) era & 1;
+        if (eras[cacheIndex] != era) {
             keyMac.update(ByteBuffer.allocate(Long.BYTES).putLong(0, era));
-            keys[place] = keyMac.doFinal();
-            eras[place] = era;
+            keys[cacheIndex] = keyMac.doFinal();
+            eras[cacheIndex] = era;
         }
-        return keys[place];
+        return keys[cacheIndex];
     }
 
     private static Mac hmac() {

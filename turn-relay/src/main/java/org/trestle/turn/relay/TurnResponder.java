@@ -32,17 +32,17 @@ final class TurnResponder {
     private final byte[] realm;
 
     TurnResponder(
-            Relay.Dependencies parts,
+            Relay.Dependencies dependencies,
             RelayCounters counters,
             TurnNonces nonces,
             ChallengeRateLimiter limit,
             MessageIntegrity integrity) {
-        this.settings = parts.settings();
-        this.anonymity = parts.credentials().supportsUserHash();
-        this.events = parts.events();
+        this.settings = dependencies.settings();
+        this.anonymity = dependencies.credentials().supportsUserHash();
+        this.events = dependencies.events();
         this.counters = counters;
-        this.clock = parts.clock();
-        this.allocator = parts.allocator();
+        this.clock = dependencies.clock();
+        this.allocator = dependencies.allocator();
         this.nonces = nonces;
         this.limit = limit;
         this.integrity = integrity;
@@ -77,10 +77,10 @@ final class TurnResponder {
     void tryAlternate(
             AuthenticatedRequest request,
             RelayRefusal reason,
-            String why,
+            String explanation,
             TransportAddress alternate,
             @Nullable String certificateName) {
-        report(request.leg(), request.proof().user().username(), reason, why + ", sent to " + alternate);
+        report(request.leg(), request.proof().user().username(), reason, explanation + ", sent to " + alternate);
         error(request, ErrorCode.TRY_ALTERNATE).plainAddress(AttributeType.ALTERNATE_SERVER, alternate);
         Transport transport = request.leg().transport();
         boolean encrypted = transport == Transport.TLS || transport == Transport.DTLS;

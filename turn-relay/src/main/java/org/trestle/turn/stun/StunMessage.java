@@ -162,18 +162,18 @@ public final class StunMessage {
         return bytes.getLong(start + 12);
     }
 
-    /** Returns the offset in {@link #bytes()} of the value of the first attribute of type {@code wanted}, or -1. */
-    public int find(int wanted) {
+    /** Returns the offset in {@link #bytes()} of the value of the first attribute of type {@code attributeType}, or -1. */
+    public int find(int attributeType) {
         for (int i = 0; i < count; i++) {
-            if (types[i] == wanted) {
+            if (types[i] == attributeType) {
                 return offsets[i];
             }
         }
         return -1;
     }
 
-    public boolean has(int wanted) {
-        return find(wanted) >= 0;
+    public boolean has(int attributeType) {
+        return find(attributeType) >= 0;
     }
 
     /** The length of the value that begins at {@code offset}, padding not counted. */
@@ -205,11 +205,11 @@ public final class StunMessage {
     }
 
     /**
-     * Returns the first {@code size} (1, 2 or 4) bytes of attribute {@code wanted} as an unsigned number, or -1 if the
+     * Returns the first {@code size} (1, 2 or 4) bytes of attribute {@code attributeType} as an unsigned number, or -1 if the
      * attribute is absent or its length is not {@code length}.
      */
-    public long number(int wanted, int size, int length) {
-        int at = find(wanted);
+    public long number(int attributeType, int size, int length) {
+        int at = find(attributeType);
         if (at < 0 || length(at) != length) {
             return -1;
         }
@@ -220,9 +220,9 @@ public final class StunMessage {
         };
     }
 
-    /** A copy of the value of {@code wanted}, or null. */
-    public byte @Nullable [] value(int wanted) {
-        int at = find(wanted);
+    /** A copy of the value of {@code attributeType}, or null. */
+    public byte @Nullable [] value(int attributeType) {
+        int at = find(attributeType);
         if (at < 0) {
             return null;
         }
@@ -231,9 +231,9 @@ public final class StunMessage {
         return value;
     }
 
-    /** The value of {@code wanted} as UTF-8 text, or null. */
-    public @Nullable String text(int wanted) {
-        int at = find(wanted);
+    /** The value of {@code attributeType} as UTF-8 text, or null. */
+    public @Nullable String text(int attributeType) {
+        int at = find(attributeType);
         return at < 0 ? null : bytes.toString(at, length(at), StandardCharsets.UTF_8);
     }
 }

@@ -26,15 +26,15 @@ final class CredentialSnapshotTest {
         return Objects.requireNonNull(keys(key).issue("alice@example.com", lifetime, NOW));
     }
 
-    private static PasswordCandidate fitting(CredentialSnapshot book, IssuedCredentials issued, Instant when) {
-        return book.candidates(issued.username(), when).stream()
+    private static PasswordCandidate fitting(CredentialSnapshot snapshot, IssuedCredentials issued, Instant when) {
+        return snapshot.candidates(issued.username(), when).stream()
                 .filter(candidate -> candidate.password().equals(issued.password()))
                 .findFirst()
                 .orElseThrow();
     }
 
-    private static CredentialRefusal refusal(CredentialSnapshot book, IssuedCredentials issued, Instant when) {
-        return Objects.requireNonNull(fitting(book, issued, when).refusal());
+    private static CredentialRefusal refusal(CredentialSnapshot snapshot, IssuedCredentials issued, Instant when) {
+        return Objects.requireNonNull(fitting(snapshot, issued, when).refusal());
     }
 
     @Test
@@ -45,43 +45,44 @@ final class CredentialSnapshotTest {
 
     @Test
     void aStaticUserHasOnePassword() {
-        CredentialSnapshot book = CredentialSnapshot.of(List.of(new StaticUser("bench", "secret")));
-        assertEquals(List.of(new PasswordCandidate("secret", null, 0)), book.candidates("bench", NOW));
+        CredentialSnapshot snapshot = CredentialSnapshot.of(List.of(new StaticUser("bench", "secret")));
+        assertEquals(List.of(new PasswordCandidate("secret", null, 0)), snapshot.candidates("bench", NOW));
         assertEquals(
                 CredentialRefusalCause.WRONG_PASSWORD,
-                book.mismatch("bench", NOW).cause());
-        assertTrue(book.candidates("other", NOW).isEmpty());
+                snapshot.mismatch("bench", NOW).cause());
+        assertTrue(snapshot.candidates("other", NOW).isEmpty());
         assertEquals(
-                CredentialRefusalCause.UNKNOWN_USER, book.mismatch("other", NOW).cause());
+                CredentialRefusalCause.UNKNOWN_USER,
+                snapshot.mismatch("other", NOW).cause());
     }
 
     @Test
     void aUserIsFoundByTheFormOfTheNameThatClientsSend() {
-        CredentialSnapshot book = CredentialSnapshot.of(List.of(new StaticUser("Jose\u0301\u00a0A", "secret")));
-        assertEquals(List.of(new PasswordCandidate("secret", null, 0)), book.candidates("Jos\u00e9 A", NOW));
+        CredentialSnapshot snapshot = CredentialSnapshot.of(List.of(new StaticUser("Jose\u0301\u00a0A", "secret")));
+        assertEquals(List.of(new PasswordCandidate("secret", null, 0)), snapshot.candidates("Jos\u00e9 A", NOW));
     }
 
     @Test
     void aNameThatLooksTimeLimitedCanBeAStaticUser() {
-        CredentialSnapshot book = CredentialSnapshot.of(List.of(new StaticUser("1:x", "secret")));
-        assertEquals(List.of(new PasswordCandidate("secret", null, 0)), book.candidates("1:x", NOW));
+        CredentialSnapshot snapshot = CredentialSnapshot.of(List.of(new StaticUser("1:x", "secret")));
+        assertEquals(List.of(new PasswordCandidate("secret", null, 0)), snapshot.candidates("1:x", NOW));
     }
 
     @Test
     void credentialsOfBothValidKeysAreAccepted() {
-        CredentialSnapshot book = keys(SIX, SEVEN);
+        CredentialSnapshot snapshot = keys(SIX, SEVEN);
         IssuedCredentials old = issue(SIX, Duration.ofHours(1));
-        assertNull(fitting(book, old, NOW).refusal());
-        IssuedCredentials fresh = Objects.requireNonNull(book.issue("bob@example.com", Duration.ofHours(1), NOW));
+        assertNull(fitting(snapshot, old, NOW).refusal());
+        IssuedCredentials fresh = Objects.requireNonNull(snapshot.issue("bob@example.com", Duration.ofHours(1), NOW));
         assertEquals(7, fresh.epoch());
         assertEquals("1800003600:bob@example.com", fresh.username());
-        assertNull(fitting(book, fresh, NOW).refusal());
+        assertNull(fitting(snapshot, fresh, NOW).refusal());
     }
 
     @Test
     void aRetiredKeyIsNamed() {
-        CredentialSnapshot book = keys(SIX.retired(NOW), SEVEN);
-        CredentialRefusal refusal = refusal(book, issue(SIX, Duration.ofHours(1)), NOW);
+        CredentialSnapshot snapshot = keys(SIX.retired(NOW), SEVEN);
+        CredentialRefusal refusal = refusal(snapshot, issue(SIX, Duration.ofHours(1)), NOW);
         assertEquals(CredentialRefusalCause.OLD_KEY, refusal.cause());
         assertTrue((refusal.message()).contains("epoch 6 of 7"));
         assertFalse((refusal.message()).contains("sixth"));
@@ -125,38 +126,39 @@ final class CredentialSnapshotTest {
     @Test
     void aRevokedUserNeedsNewCredentialsAndGetsThemInTheSameSecond() {
         Duration lifetime = Duration.ofHours(1);
-        CredentialSnapshot book = revoked(3, 7, SEVEN);
+        CredentialSnapshot snapshot = revoked(3, 7, SEVEN);
         IssuedCredentials before = issue(SEVEN, lifetime);
-        assertEquals(CredentialRefusalCause.REVOKED, refusal(book, before, NOW).cause());
-        IssuedCredentials after = Objects.requireNonNull(book.issue("alice@example.com", lifetime, NOW));
+        assertEquals(
+                CredentialRefusalCause.REVOKED, refusal(snapshot, before, NOW).cause());
+        IssuedCredentials after = Objects.requireNonNull(snapshot.issue("alice@example.com", lifetime, NOW));
         assertEquals("1800003600;3:alice@example.com", after.username());
-        assertNull(fitting(book, after, NOW).refusal());
+        assertNull(fitting(snapshot, after, NOW).refusal());
         CredentialSnapshot again = revoked(8, 7, SEVEN);
         assertEquals(CredentialRefusalCause.REVOKED, refusal(again, after, NOW).cause());
     }
 
     @Test
     void revocationAppliesRegardlessOfExpiry() {
-        CredentialSnapshot book = revoked(3, 7, SIX, SEVEN);
+        CredentialSnapshot snapshot = revoked(3, 7, SIX, SEVEN);
         IssuedCredentials tenYears = external(SIX, "2115360000:alice@example.com");
         assertEquals(
                 CredentialRefusalCause.REVOKED,
-                refusal(book, tenYears, NOW.plus(Duration.ofDays(3000))).cause());
-        assertNull(fitting(book, external(SEVEN, "2115360000:bob@example.com"), NOW)
+                refusal(snapshot, tenYears, NOW.plus(Duration.ofDays(3000))).cause());
+        assertNull(fitting(snapshot, external(SEVEN, "2115360000:bob@example.com"), NOW)
                 .refusal());
     }
 
     @Test
     void externalIssuerNeedsTheGenerationOrANewerKeyAfterRevocation() {
         SharedKey eight = new SharedKey(8, "the eighth key", NOW, null);
-        CredentialSnapshot book = revoked(3, 7, SEVEN, eight);
-        assertNull(fitting(book, external(SEVEN, "1800003600;3:alice@example.com"), NOW)
+        CredentialSnapshot snapshot = revoked(3, 7, SEVEN, eight);
+        assertNull(fitting(snapshot, external(SEVEN, "1800003600;3:alice@example.com"), NOW)
                 .refusal());
-        assertNull(fitting(book, external(eight, "1800003600:alice@example.com"), NOW)
+        assertNull(fitting(snapshot, external(eight, "1800003600:alice@example.com"), NOW)
                 .refusal());
         assertEquals(
                 CredentialRefusalCause.REVOKED,
-                refusal(book, external(SEVEN, "1800003600:alice@example.com"), NOW)
+                refusal(snapshot, external(SEVEN, "1800003600:alice@example.com"), NOW)
                         .cause());
     }
 
@@ -191,10 +193,10 @@ final class CredentialSnapshotTest {
 
     @Test
     void nothingPrintsSecrets() {
-        CredentialSnapshot book =
+        CredentialSnapshot snapshot =
                 new CredentialSnapshot(Map.of("bench", new StaticUser("bench", "hidden")), List.of(SEVEN), Map.of());
         IssuedCredentials issued = issue(SEVEN, Duration.ofHours(1));
-        String shown = book + " " + book.users() + " " + issued + book.candidates("bench", NOW);
+        String shown = snapshot + " " + snapshot.users() + " " + issued + snapshot.candidates("bench", NOW);
         assertFalse(shown.contains("hidden"));
         assertFalse(shown.contains("seventh"));
         assertFalse(shown.contains(issued.password()));

@@ -23,10 +23,10 @@ final class SnapshotCredentialsTest {
     private static final SharedKey ONE = new SharedKey(1, "the first key of all", NOW, null);
     private static final SharedKey TWO = new SharedKey(2, "the second key of all", NOW, null);
 
-    private CredentialSnapshot book = CredentialSnapshot.EMPTY;
+    private CredentialSnapshot snapshot = CredentialSnapshot.EMPTY;
     private Instant now = NOW;
     private final SnapshotCredentials credentials =
-            new SnapshotCredentials(() -> book, REALM, () -> now.toEpochMilli());
+            new SnapshotCredentials(() -> snapshot, REALM, () -> now.toEpochMilli());
 
     private RelayCredentials.LookupResult ask(String username) {
         return credentials.byName(username.getBytes(StandardCharsets.UTF_8));
@@ -42,7 +42,7 @@ final class SnapshotCredentialsTest {
 
     @Test
     void aStaticUserByNameAndByHash() {
-        book = CredentialSnapshot.of(List.of(new StaticUser("bench", "secret")));
+        snapshot = CredentialSnapshot.of(List.of(new StaticUser("bench", "secret")));
         for (RelayCredentials.LookupResult answer :
                 List.of(ask("bench"), credentials.byHash(LongTermKey.userHash("bench", REALM)))) {
             RelayCredentials.KnownUser known = assertInstanceOf(RelayCredentials.KnownUser.class, answer);
@@ -50,14 +50,15 @@ final class SnapshotCredentialsTest {
             assertArrayEquals(key("bench", "secret"), key(known.keys().get(0)));
             assertEquals("static user", known.keys().get(0).label());
         }
-        book = CredentialSnapshot.EMPTY;
+        snapshot = CredentialSnapshot.EMPTY;
         assertInstanceOf(RelayCredentials.UnknownUser.class, credentials.byHash(LongTermKey.userHash("bench", REALM)));
     }
 
     @Test
     void aTimeLimitedNameHasAKeyPerEpochAndMapsToOneAccount() {
-        book = new CredentialSnapshot(Map.of(), List.of(ONE.retired(NOW), TWO), Map.of());
-        IssuedCredentials issued = Objects.requireNonNull(book.issue("alice@example.com", Duration.ofHours(1), NOW));
+        snapshot = new CredentialSnapshot(Map.of(), List.of(ONE.retired(NOW), TWO), Map.of());
+        IssuedCredentials issued =
+                Objects.requireNonNull(snapshot.issue("alice@example.com", Duration.ofHours(1), NOW));
         RelayCredentials.KnownUser known = assertInstanceOf(RelayCredentials.KnownUser.class, ask(issued.username()));
         assertEquals("alice@example.com", known.account());
         assertEquals(1, known.keys().size());
@@ -71,8 +72,8 @@ final class SnapshotCredentialsTest {
 
     @Test
     void expiredCredentialsAreUnknownWithAReason() {
-        book = new CredentialSnapshot(Map.of(), List.of(TWO), Map.of());
-        IssuedCredentials issued = Objects.requireNonNull(book.issue("alice", Duration.ofHours(1), NOW));
+        snapshot = new CredentialSnapshot(Map.of(), List.of(TWO), Map.of());
+        IssuedCredentials issued = Objects.requireNonNull(snapshot.issue("alice", Duration.ofHours(1), NOW));
         now = issued.expires().plusSeconds(94);
         RelayCredentials.RetiredKey late = retired(issued);
         assertEquals(RelayRefusal.CLOCK_OFF, late.reason());
@@ -97,7 +98,7 @@ final class SnapshotCredentialsTest {
 
     @Test
     void arbitraryBytesAreAcceptedAsAUsername() {
-        book = new CredentialSnapshot(Map.of(), List.of(TWO), Map.of());
+        snapshot = new CredentialSnapshot(Map.of(), List.of(TWO), Map.of());
         RelayCredentials.LookupResult answer = credentials.byName(new byte[] {(byte) 0xff, 0, '%', 'n', '\n'});
         assertEquals(
                 RelayRefusal.UNKNOWN_USER,

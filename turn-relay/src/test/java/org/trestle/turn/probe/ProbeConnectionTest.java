@@ -46,10 +46,10 @@ final class ProbeConnectionTest {
             byte[] answer = answer();
             for (int i = 0; i < 2; i++) {
                 accepted.getOutputStream().write(answer);
-                ByteBuf came = leg.receive(TIMEOUT_MILLIS);
-                assertNotNull(came);
-                assertTrue(came.hasArray(), "heap memory, which is garbage collected");
-                assertArrayEquals(answer, ByteBufUtil.getBytes(came));
+                ByteBuf received = leg.receive(TIMEOUT_MILLIS);
+                assertNotNull(received);
+                assertTrue(received.hasArray(), "heap memory, which is garbage collected");
+                assertArrayEquals(answer, ByteBufUtil.getBytes(received));
             }
         }
     }

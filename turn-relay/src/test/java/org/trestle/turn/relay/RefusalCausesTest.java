@@ -32,14 +32,14 @@ final class RefusalCausesTest {
     private final SharedKey five = new SharedKey(5, "the fifth of the keys", start, null);
     private final SharedKey six = new SharedKey(6, "the sixth of the keys", start, null);
     private final SharedKey seven = new SharedKey(7, "the seventh of the keys", start, null);
-    private CredentialSnapshot book = book(Map.of(), five.retired(start), six.retired(start), seven);
+    private CredentialSnapshot snapshot = snapshot(Map.of(), five.retired(start), six.retired(start), seven);
 
     @BeforeEach
     void ask() {
-        sim.credentials.others = new SnapshotCredentials(() -> book, FakeCredentials.REALM, sim.clock::epochMillis);
+        sim.credentials.others = new SnapshotCredentials(() -> snapshot, FakeCredentials.REALM, sim.clock::epochMillis);
     }
 
-    private static CredentialSnapshot book(Map<String, Revocation> revoked, SharedKey... keys) {
+    private static CredentialSnapshot snapshot(Map<String, Revocation> revoked, SharedKey... keys) {
         return new CredentialSnapshot(Map.of("bench", new StaticUser("bench", "secret")), List.of(keys), revoked);
     }
 
@@ -83,7 +83,7 @@ final class RefusalCausesTest {
     @Test
     void revokedUserIsReportedAsRevoked() {
         IssuedCredentials good = madeWith(seven);
-        book = book(Map.of("erin", new Revocation(2, 7)), six.retired(start), seven);
+        snapshot = snapshot(Map.of("erin", new Revocation(2, 7)), six.retired(start), seven);
         refused(good, "REVOKED its user was revoked");
     }
 
@@ -92,16 +92,16 @@ final class RefusalCausesTest {
     void withdrawnCredentialsEndTheCallAtItsNextRefresh() {
         Map<String, Revocation> revoked = Map.of("erin", new Revocation(2, 7));
         for (CredentialSnapshot after : List.of(
-                book(revoked, seven),
-                book(Map.of(), seven.retired(start)),
+                snapshot(revoked, seven),
+                snapshot(Map.of(), seven.retired(start)),
                 new CredentialSnapshot(Map.of(), List.of(seven), Map.of(), false))) {
-            book = book(Map.of(), seven);
+            snapshot = snapshot(Map.of(), seven);
             IssuedCredentials good = madeWith(seven);
             SimTurnClient client = sim.client().challenged().as(good.username(), good.password());
             SimTurnClient other = sim.client().challenged().as("bench", "secret");
             assertTrue(client.allocate().isSuccess());
             assertTrue(other.allocate().isSuccess());
-            book = after;
+            snapshot = after;
             assertEquals(2, sim.quotas.total());
             assertEquals(401, client.refresh(600).error());
             assertEquals(1, sim.quotas.total());
@@ -109,7 +109,7 @@ final class RefusalCausesTest {
             other.as(good.username(), good.password());
             assertEquals(401, other.refresh(600).error());
             assertEquals(1, sim.quotas.total(), "the allocation of another user is unaffected");
-            book = book(Map.of(), seven);
+            snapshot = snapshot(Map.of(), seven);
             assertTrue(other.as("bench", "secret").refresh(0).isSuccess());
         }
     }
@@ -145,17 +145,17 @@ final class RefusalCausesTest {
     @Test
     void withdrawalAlsoEndsACallWithExpiredCredentials() {
         for (CredentialSnapshot after : List.of(
-                book(Map.of("erin", new Revocation(2, 7)), seven),
-                book(Map.of(), seven.retired(start)),
+                snapshot(Map.of("erin", new Revocation(2, 7)), seven),
+                snapshot(Map.of(), seven.retired(start)),
                 new CredentialSnapshot(Map.of(), List.of(seven), Map.of(), false))) {
-            book = book(Map.of(), seven);
+            snapshot = snapshot(Map.of(), seven);
             Instant now = Instant.ofEpochMilli(sim.clock.epochMillis());
-            IssuedCredentials good = Objects.requireNonNull(book.issue("erin", Duration.ofMinutes(1), now));
+            IssuedCredentials good = Objects.requireNonNull(snapshot.issue("erin", Duration.ofMinutes(1), now));
             SimTurnClient client = sim.client().challenged().as(good.username(), good.password());
             assertTrue(client.allocate().isSuccess());
             sim.tickAfter(90);
             assertTrue(client.refresh(600).isSuccess());
-            book = after;
+            snapshot = after;
             assertEquals(401, client.refresh(600).error());
             assertEquals(0, sim.quotas.total());
         }
@@ -164,10 +164,10 @@ final class RefusalCausesTest {
     @Test
     void disabledCredentialsAreReportedAsSwitchedOff() {
         IssuedCredentials good = madeWith(seven);
-        book = new CredentialSnapshot(book.users(), book.keys(), Map.of(), false);
+        snapshot = new CredentialSnapshot(snapshot.users(), snapshot.keys(), Map.of(), false);
         refused(good, "SWITCHED_OFF the credential is otherwise valid, but time-limited credentials are switched off");
         refused(madeWith(six), "RETIRED_KEY derived from the key of epoch 6 of 7");
-        assertNull(book.issue("erin", HOUR, start));
+        assertNull(snapshot.issue("erin", HOUR, start));
         assertTrue(sim.client().challenged().as("bench", "secret").allocate().isSuccess());
     }
 
@@ -177,11 +177,11 @@ final class RefusalCausesTest {
         String none = "WRONG_PASSWORD the username is time-limited, but the password was not derived from any known key"
                 + " (epochs 7, 6 retired, 5 retired)";
         refused(foreign, none);
-        book = book(Map.of("erin", new Revocation(2, 7)), five.retired(start), six.retired(start), seven);
+        snapshot = snapshot(Map.of("erin", new Revocation(2, 7)), five.retired(start), six.retired(start), seven);
         refused(foreign, none);
         sim.tickAfter(2 * 3600);
         refused(foreign, none + "; it also expired");
-        book = book(Map.of(), five.retired(start));
+        snapshot = snapshot(Map.of(), five.retired(start));
         refused(foreign, "WRONG_PASSWORD the username is time-limited");
     }
 

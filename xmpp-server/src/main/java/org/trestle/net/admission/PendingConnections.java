@@ -129,17 +129,17 @@ public final class PendingConnections {
             Connection victim = null;
             synchronized (lock) {
                 Group same = address == null ? null : byAddress.get(address);
-                Group crowded = null;
+                Group groupAtLimit = null;
                 if (same != null && same.size() >= perAddress) {
-                    crowded = same;
+                    groupAtLimit = same;
                 } else if (full) {
-                    crowded = all;
+                    groupAtLimit = all;
                 } else if (node.size() >= limit()) {
-                    crowded = node;
+                    groupAtLimit = node;
                     shed.increment();
                 }
-                if (crowded != null) {
-                    victim = crowded.victim(nanos.getAsLong(), reserved && crowded != same);
+                if (groupAtLimit != null) {
+                    victim = groupAtLimit.victim(nanos.getAsLong(), reserved && groupAtLimit != same);
                     if (victim == null) {
                         return null;
                     }

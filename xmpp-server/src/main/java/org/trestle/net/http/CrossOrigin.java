@@ -61,8 +61,8 @@ public record CrossOrigin(HttpRoute route, List<String> origins) implements Http
     }
 
     @Override
-    public HttpAnswer refusal(HttpResponseStatus status, String why) {
-        return route.refusal(status, why);
+    public HttpAnswer refusal(HttpResponseStatus status, String reason) {
+        return route.refusal(status, reason);
     }
 
     private static boolean isPreflight(HttpRequest request) {

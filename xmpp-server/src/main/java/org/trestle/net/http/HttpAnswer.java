@@ -35,8 +35,8 @@ public record HttpAnswer(HttpResponseStatus status, List<Header> headers, byte[]
     }
 
     /** Explains a refusal in a line of text. Status 503 also tells the client when to retry (RFC 9110 10.2.3). */
-    public static HttpAnswer refusal(HttpResponseStatus status, String why) {
-        HttpAnswer answer = of(status, "text/plain; charset=utf-8", why + "\n");
+    public static HttpAnswer refusal(HttpResponseStatus status, String reason) {
+        HttpAnswer answer = of(status, "text/plain; charset=utf-8", reason + "\n");
         return status.equals(HttpResponseStatus.SERVICE_UNAVAILABLE)
                 ? answer.with(HttpHeaderNames.RETRY_AFTER, "2")
                 : answer;

@@ -53,7 +53,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     private static final Duration LINGER = Duration.ofSeconds(1);
 
     private final HttpServer server;
-    private final HttpPeer visitor;
+    private final HttpPeer peer;
     private final Deque<IncomingRequest> waiting = new ArrayDeque<>();
 
     private @Nullable IncomingRequest incoming;
@@ -79,9 +79,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
      */
     private long largestUndecoded;
 
-    HttpConnection(HttpServer server, HttpPeer visitor, BufferGuard guard) {
+    HttpConnection(HttpServer server, HttpPeer peer, BufferGuard guard) {
         this.server = server;
-        this.visitor = visitor;
+        this.peer = peer;
         this.guard = guard;
         this.slot = guard.budgets().httpConnections().open(guard::abort);
     }
@@ -140,7 +140,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     private Runnable reserve(ChannelHandlerContext context, IncomingRequest request) {
         return () -> onLoop(context, () -> {
             request.ofOperator();
-            visitor.ticket().authenticated();
+            peer.ticket().authenticated();
             priority(context, Priority.RESERVED);
         });
     }
@@ -232,9 +232,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             priority(context, Priority.UNAUTHENTICATED);
             setTimeout(context, server.limits().request());
         }
-        IncomingRequest started = IncomingRequest.of(head, visitor, server::route);
+        IncomingRequest started = IncomingRequest.of(head, peer, server::route);
         HttpAnswer refusal = started.refusal();
-        if (refusal == null && !visitor.beginRequest(started.peer())) {
+        if (refusal == null && !peer.beginRequest(started.peer())) {
             refusal = started.route()
                     .refusal(
                             HttpResponseStatus.TOO_MANY_REQUESTS,
@@ -272,7 +272,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         answering = first;
         cancelDeadline();
         if (first.isAuthenticated()) {
-            visitor.ticket().authenticated();
+            peer.ticket().authenticated();
             priority(context, Priority.ANONYMOUS);
         }
         server.counters().count(HttpEvent.REQUEST);
@@ -318,7 +318,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         // A new task lets other connections run between pipelined requests.
         written.addListener(done -> context.executor().execute(() -> {
             writing = false;
-            visitor.endRequest(to.peer());
+            peer.endRequest(to.peer());
             if (done.isSuccess()) {
                 next(context);
             } else {
@@ -331,10 +331,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
      * Sends an error and closes the connection, because further input cannot be distinguished from the rest of the
      * refused request.
      */
-    private void refuse(ChannelHandlerContext context, HttpAnswer why) {
+    private void refuse(ChannelHandlerContext context, HttpAnswer errorResponse) {
         server.counters().count(HttpEvent.REFUSED);
         releaseRequests();
-        closing = write(context, null, why, false).addListener(written -> shutdownOutput(context.channel()));
+        closing = write(context, null, errorResponse, false).addListener(written -> shutdownOutput(context.channel()));
         // Input is briefly read and discarded. Otherwise the client would see a connection reset instead of the
         // response.
         setTimeout(context, LINGER);
@@ -400,7 +400,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             refuse(context, refusal);
             return;
         }
-        WebSocketLink link = new WebSocketLink(context.channel(), visitor.ticket(), socket.maxMessageBytes());
+        WebSocketLink link = new WebSocketLink(context.channel(), peer.ticket(), socket.maxMessageBytes());
         io.netty.channel.ChannelHandler frames = socket.opener().open(request, link);
         if (frames == null) {
             refuse(
@@ -467,10 +467,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
         if (cause instanceof IOException || cause instanceof DecoderException) {
-            LOG.debug("connection lost: client={} why={}", visitor.peer(), cause.getMessage());
+            LOG.debug("connection lost: client={} why={}", peer.peer(), cause.getMessage());
         } else {
             server.counters().count(HttpEvent.INTERNAL_ERROR);
-            LOG.error("closing an HTTP connection: internal error: client={}", visitor.peer(), cause);
+            LOG.error("closing an HTTP connection: internal error: client={}", peer.peer(), cause);
         }
         context.close();
     }

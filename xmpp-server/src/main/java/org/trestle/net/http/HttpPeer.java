@@ -26,7 +26,7 @@ record HttpPeer(ConnectionPeer peer, boolean encrypted, HttpProxies proxies, Adm
 
     void endRequest(ConnectionPeer client) {
         if (client.path() == ConnectionPeer.Path.PROXY) {
-            ticket.chargeToNobody();
+            ticket.stopChargingClient();
         }
     }
 }

@@ -83,8 +83,8 @@ public interface HttpRoute {
     }
 
     /** Formats an error that the server detects before calling this route, in the route's own error format. */
-    default HttpAnswer refusal(HttpResponseStatus status, String why) {
-        return HttpAnswer.refusal(status, why);
+    default HttpAnswer refusal(HttpResponseStatus status, String reason) {
+        return HttpAnswer.refusal(status, reason);
     }
 
     /** Returns a completed stage with this response. */

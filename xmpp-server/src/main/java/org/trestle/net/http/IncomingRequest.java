@@ -115,11 +115,11 @@ final class IncomingRequest {
     }
 
     /** Returns the error response for a request to {@code route} that could not be decoded. */
-    static HttpAnswer unreadable(Throwable why, HttpRoute route) {
-        if (why instanceof TooLongHttpLineException) {
+    static HttpAnswer unreadable(Throwable cause, HttpRoute route) {
+        if (cause instanceof TooLongHttpLineException) {
             return route.refusal(HttpResponseStatus.REQUEST_URI_TOO_LONG, "the URL is too long");
         }
-        if (why instanceof TooLongHttpHeaderException || why instanceof TooLongFrameException) {
+        if (cause instanceof TooLongHttpHeaderException || cause instanceof TooLongFrameException) {
             return route.refusal(
                     HttpResponseStatus.REQUEST_HEADER_FIELDS_TOO_LARGE, "the request headers are too large");
         }

@@ -37,9 +37,9 @@ final class WebSockets {
                     .with(HttpHeaderNames.SEC_WEBSOCKET_VERSION, VERSION);
         }
         String offered = String.join(",", request.headers().getAll(HttpHeaderNames.SEC_WEBSOCKET_PROTOCOL));
-        boolean speaks = Arrays.stream(offered.split(","))
+        boolean offersSubprotocol = Arrays.stream(offered.split(","))
                 .anyMatch(protocol -> protocol.trim().equals(socket.subprotocol()));
-        return speaks
+        return offersSubprotocol
                 ? null
                 : HttpAnswer.refusal(
                         HttpResponseStatus.BAD_REQUEST,

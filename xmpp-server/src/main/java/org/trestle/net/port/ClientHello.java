@@ -48,8 +48,8 @@ public record ClientHello(@Nullable String serverName, List<String> protocols) {
             if (bytes.getUnsignedByte(at) != HANDSHAKE || length == 0) {
                 return MALFORMED;
             }
-            int there = Math.min(length, end - at - RECORD_HEADER);
-            message.writeBytes(bytes, at + RECORD_HEADER, there);
+            int available = Math.min(length, end - at - RECORD_HEADER);
+            message.writeBytes(bytes, at + RECORD_HEADER, available);
             at += RECORD_HEADER + length;
             if (message.readableBytes() < MESSAGE_HEADER) {
                 continue;

@@ -15,38 +15,39 @@ import org.trestle.net.port.PortCounters.End;
 /** A connection whose protocol has not been detected yet. It counts against the port's limits and has a timeout. */
 final class PendingConnection {
     private final Channel channel;
-    private final SharedPort.State parts;
+    private final SharedPort.State portState;
     private final Future<?> deadline;
     private Admission.Ticket ticket;
     private ConnectionPeer peer;
     private boolean awaitsHeader;
     private boolean ended;
 
-    private PendingConnection(Channel channel, SharedPort.State parts, Admission.Ticket ticket, ConnectionPeer peer) {
+    private PendingConnection(
+            Channel channel, SharedPort.State portState, Admission.Ticket ticket, ConnectionPeer peer) {
         this.channel = channel;
-        this.parts = parts;
+        this.portState = portState;
         this.ticket = ticket;
         this.peer = peer;
         this.awaitsHeader = peer.path() == ConnectionPeer.Path.DIRECT;
         this.deadline = channel.eventLoop()
-                .schedule(this::timedOut, parts.limits().decision().toMillis(), TimeUnit.MILLISECONDS);
+                .schedule(this::timedOut, portState.limits().decision().toMillis(), TimeUnit.MILLISECONDS);
         channel.closeFuture().addListener(closed -> decided());
     }
 
     /** Admits a connection. Closes it and returns null if a limit is reached. */
-    static @Nullable PendingConnection of(Channel channel, ConnectionPeer peer, SharedPort.State parts) {
-        Admission.Ticket ticket = parts.proxies().isProxy(peer)
-                ? parts.admission().admitProxy(peer, channel::close)
-                : parts.admission().admit(peer, channel::close);
+    static @Nullable PendingConnection of(Channel channel, ConnectionPeer peer, SharedPort.State portState) {
+        Admission.Ticket ticket = portState.proxies().isProxy(peer)
+                ? portState.admission().admitProxy(peer, channel::close)
+                : portState.admission().admit(peer, channel::close);
         if (ticket == null) {
             channel.close();
             return null;
         }
-        return new PendingConnection(channel, parts, ticket, peer);
+        return new PendingConnection(channel, portState, ticket, peer);
     }
 
-    SharedPort.State parts() {
-        return parts;
+    SharedPort.State portState() {
+        return portState;
     }
 
     /** Returns the client, as reported by a PROXY header if there is one. */
@@ -61,7 +62,7 @@ final class PendingConnection {
 
     private void timedOut() {
         if (awaitsHeader) {
-            parts.proxies().timedOut(peer);
+            portState.proxies().timedOut(peer);
         }
         end(End.TOO_SLOW);
     }
@@ -76,7 +77,7 @@ final class PendingConnection {
             return true;
         }
         ticket.release();
-        Admission.Ticket now = parts.admission().admit(client, channel::close);
+        Admission.Ticket now = portState.admission().admit(client, channel::close);
         if (now == null) {
             channel.close();
             return false;
@@ -88,22 +89,22 @@ final class PendingConnection {
 
     /** Requests a slot for the TLS handshake. The stage completes on the connection's loop, with false if it is refused. */
     CompletionStage<Boolean> admitTls() {
-        Handshake handshake = parts.limits().gate().begin(peer, channel.eventLoop(), false);
+        Handshake handshake = portState.limits().gate().begin(peer, channel.eventLoop(), false);
         handshake.attachTo(channel);
         ticket.progress();
         return handshake.admitted().whenComplete((granted, failure) -> ticket.progress());
     }
 
     /** Closes the connection and counts the reason. Only the first reason is counted. */
-    void end(End why) {
-        end(why.tag(), Unpooled.EMPTY_BUFFER);
+    void end(End reason) {
+        end(reason.tag(), Unpooled.EMPTY_BUFFER);
     }
 
     /** Sends these final bytes and closes the connection. */
-    void end(String why, ByteBuf finalBytes) {
+    void end(String reason, ByteBuf finalBytes) {
         if (!ended) {
             ended = true;
-            parts.counters().count(why);
+            portState.counters().count(reason);
             if (finalBytes.isReadable()) {
                 channel.writeAndFlush(finalBytes);
             }

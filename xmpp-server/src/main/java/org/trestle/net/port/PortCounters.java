@@ -17,7 +17,7 @@ public final class PortCounters {
     enum End {
         /** The first bytes match no known protocol. */
         UNKNOWN,
-        /** The {@link SharedLimits#decision()} timeout expired. */
+        /** The {@link DetectionLimits#decision()} timeout expired. */
         TOO_SLOW,
         /** The client offers only unsupported ALPN protocols (RFC 7301 3.2). */
         NO_PROTOCOL,

@@ -61,7 +61,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
             hello(ctx, in);
             return;
         }
-        PortServices services = connection.parts().services();
+        PortServices services = connection.portState().services();
         PortService service = in.isReadable() ? services.forFirstBytes(in) : null;
         if (service != null) {
             handOver(ctx, service);
@@ -72,7 +72,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
 
     /** Processes the PROXY header. Returns whether detection can continue with the bytes that follow. */
     private boolean proxy(ByteBuf in) {
-        ProxyProtocol.Result result = connection.parts().proxies().read(in, connection.peer());
+        ProxyProtocol.Result result = connection.portState().proxies().read(in, connection.peer());
         if (result instanceof ProxyProtocol.Identified identified) {
             if (connection.identify(identified.peer())) {
                 return true;
@@ -89,8 +89,9 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         if (hello == null) {
             return;
         }
-        SharedPort.State parts = connection.parts();
-        PortService service = parts.services()
+        SharedPort.State portState = connection.portState();
+        PortService service = portState
+                .services()
                 .choose(hello, connection.peer().server().getAddress().getHostAddress());
         if (service == null) {
             phase = Phase.OVER;
@@ -117,9 +118,9 @@ final class ProtocolDetector extends ByteToMessageDecoder {
     }
 
     private void startTls(ChannelHandlerContext ctx, PortService service) {
-        SharedPort.State parts = connection.parts();
+        SharedPort.State portState = connection.portState();
         SslHandler handler = service.tls().newHandler(ctx.alloc());
-        handler.setHandshakeTimeout(parts.limits().decision().toMillis(), TimeUnit.MILLISECONDS);
+        handler.setHandshakeTimeout(portState.limits().decision().toMillis(), TimeUnit.MILLISECONDS);
         BufferGuard guard = BufferGuard.of(ctx.channel());
         ctx.pipeline().addAfter(ctx.name(), null, guard.watch(new ProtocolDetector(connection, true)));
         ctx.pipeline().addAfter(ctx.name(), "tls", guard.watch(handler));
@@ -140,7 +141,8 @@ final class ProtocolDetector extends ByteToMessageDecoder {
 
     private void negotiated(ChannelHandlerContext ctx) {
         SslHandler tls = ctx.pipeline().get(SslHandler.class);
-        PortService service = connection.parts().services().forProtocol(tls == null ? null : tls.applicationProtocol());
+        PortService service =
+                connection.portState().services().forProtocol(tls == null ? null : tls.applicationProtocol());
         if (service != null) {
             handOver(ctx, service);
         }
@@ -157,18 +159,19 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         if (service.limitsItsBuffers() && channel.pipeline().get(BufferGuard.class) != null) {
             channel.pipeline().remove(BufferGuard.class);
         }
-        CompletionStage<Void> taken = service.takeOver(channel, new PortService.Caller(encrypted, connection.peer()));
-        if (taken == null) {
+        CompletionStage<Void> takeover =
+                service.takeOver(channel, new PortService.Caller(encrypted, connection.peer()));
+        if (takeover == null) {
             phase = Phase.OVER;
             connection.end(service.unavailableTag(), Unpooled.EMPTY_BUFFER);
             return;
         }
-        connection.parts().counters().count(service.name());
-        if (channel.eventLoop().inEventLoop() && taken.toCompletableFuture().isDone()) {
+        connection.portState().counters().count(service.name());
+        if (channel.eventLoop().inEventLoop() && takeover.toCompletableFuture().isDone()) {
             handedOver(channel);
             return;
         }
-        taken.whenComplete((there, failed) -> {
+        takeover.whenComplete((ignored, failed) -> {
             if (failed == null) {
                 channel.eventLoop().execute(() -> handedOver(channel));
             } else {
@@ -187,9 +190,9 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         }
     }
 
-    private void end(End why) {
+    private void end(End reason) {
         phase = Phase.OVER;
-        connection.end(why);
+        connection.end(reason);
     }
 
     @Override
@@ -209,7 +212,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         // input.
         boolean internal = cause.getCause() instanceof RuntimeException || cause.getCause() instanceof Error;
         if (cause instanceof IOException || (cause instanceof DecoderException && !internal)) {
-            LOG.debug("connection lost: peer={} why={}", connection.peer(), why(cause));
+            LOG.debug("connection lost: peer={} why={}", connection.peer(), reason(cause));
             ctx.close();
         } else {
             LOG.error("closing a connection: internal error: peer={}", connection.peer(), cause);
@@ -217,7 +220,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         }
     }
 
-    private static @Nullable String why(Throwable cause) {
+    private static @Nullable String reason(Throwable cause) {
         return cause.getMessage();
     }
 }

@@ -28,7 +28,7 @@ import org.trestle.net.peer.ProxyProtocol;
 public final class SharedPort {
     private final @Nullable Channel socket;
     private final Initializer initializer;
-    private final State parts;
+    private final State portState;
     private final ChannelGroup undecided;
 
     /**
@@ -43,9 +43,9 @@ public final class SharedPort {
             List<PortService> services,
             String option,
             ProxyProtocol proxies,
-            SharedLimits limits,
+            DetectionLimits limits,
             BufferBudgets buffers) {
-        public Settings(List<PortService> services, String option, ProxyProtocol proxies, SharedLimits limits) {
+        public Settings(List<PortService> services, String option, ProxyProtocol proxies, DetectionLimits limits) {
             this(services, option, proxies, limits, BufferBudgets.standalone());
         }
     }
@@ -54,7 +54,7 @@ public final class SharedPort {
     record State(
             PortServices services,
             ProxyProtocol proxies,
-            SharedLimits limits,
+            DetectionLimits limits,
             Admission admission,
             EventCounters<Admission.Event> arrivals,
             PortCounters counters) {}
@@ -62,7 +62,7 @@ public final class SharedPort {
     private SharedPort(@Nullable Channel socket, Initializer initializer) {
         this.socket = socket;
         this.initializer = initializer;
-        this.parts = initializer.parts;
+        this.portState = initializer.portState;
         this.undecided = initializer.open;
     }
 
@@ -96,7 +96,7 @@ public final class SharedPort {
                 .option(ChannelOption.SO_REUSEADDR, true)
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
-                .handler(new AcceptGuard(initializer.parts.arrivals()))
+                .handler(new AcceptGuard(initializer.portState.arrivals()))
                 .childHandler(initializer)
                 .bind(address);
         CompletableFuture<SharedPort> listening = new CompletableFuture<>();
@@ -116,15 +116,15 @@ public final class SharedPort {
 
     /** Admits connections and starts protocol detection. */
     private static final class Initializer extends ChannelInitializer<Channel> {
-        private final State parts;
+        private final State portState;
         private final ChannelGroup open = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
         private final BufferBudgets buffers;
 
         Initializer(Settings settings) {
             EventCounters<Admission.Event> arrivals = new EventCounters<>(Admission.Event.class);
-            SharedLimits limits = settings.limits();
+            DetectionLimits limits = settings.limits();
             this.buffers = settings.buffers();
-            this.parts = new State(
+            this.portState = new State(
                     new PortServices(settings.services()),
                     settings.proxies(),
                     limits,
@@ -144,14 +144,14 @@ public final class SharedPort {
         }
 
         void enter(Channel channel, ConnectionPeer peer) {
-            PendingConnection connection = PendingConnection.of(channel, peer, parts);
+            PendingConnection connection = PendingConnection.of(channel, peer, portState);
             if (connection == null) {
                 return;
             }
             BufferGuard guard = BufferGuard.install(channel, buffers);
             channel.pipeline().addLast(guard.watch(new ProtocolDetector(connection, false)));
             open.add(channel);
-            if (parts.admission().closed()) {
+            if (portState.admission().closed()) {
                 // The port was closed concurrently, and the closing thread may have missed this connection.
                 channel.close();
             }
@@ -165,17 +165,17 @@ public final class SharedPort {
 
     /** Returns the number of connections whose protocol has not been detected yet. */
     public int undecided() {
-        return parts.admission().connections();
+        return portState.admission().connections();
     }
 
     /** Returns the counters for the outcomes of connections. */
     public PortCounters counters() {
-        return parts.counters();
+        return portState.counters();
     }
 
     /** Returns the counters for accepted, refused and displaced connections. */
     public EventCounters<Admission.Event> arrivals() {
-        return parts.arrivals();
+        return portState.arrivals();
     }
 
     /**
@@ -185,7 +185,7 @@ public final class SharedPort {
     public CompletionStage<Void> close() {
         CompletableFuture<Void> closed = new CompletableFuture<>();
         Runnable closeConnections = () -> {
-            parts.admission().close();
+            portState.admission().close();
             undecided
                     .close(channel -> channel.pipeline().get(ProtocolDetector.class) != null)
                     .addListener(gone -> closed.complete(null));

@@ -58,9 +58,9 @@ final class AcmeFailure extends Exception {
         }
         if (failed instanceof AcmeNetworkException) {
             Throwable cause = failed.getCause() == null ? failed : failed.getCause();
-            String why = cause.getMessage() == null ? cause.getClass().getSimpleName() : cause.getMessage();
+            String reason = cause.getMessage() == null ? cause.getClass().getSimpleName() : cause.getMessage();
             return new AcmeFailure(
-                    directory + " cannot be reached: " + why,
+                    directory + " cannot be reached: " + reason,
                     "check trestle.acme.directory; this node must be able to reach it over HTTPS, and "
                             + "the Java runtime must trust its certificate",
                     null,
@@ -158,8 +158,8 @@ final class AcmeFailure extends Exception {
 
     /** Returns the detail of the problem and of its subproblems, which concern individual names. */
     private static String describe(Problem problem) {
-        List<Problem> parts = problem.getSubProblems();
-        return TerminalEscaper.of(Stream.concat(Stream.of(problem), parts.stream())
+        List<Problem> subproblems = problem.getSubProblems();
+        return TerminalEscaper.of(Stream.concat(Stream.of(problem), subproblems.stream())
                 .map(part -> part.getDetail().or(part::getTitle).orElse(kind(part)))
                 .distinct()
                 .collect(Collectors.joining("; ")));

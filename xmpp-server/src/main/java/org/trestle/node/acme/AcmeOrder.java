@@ -61,7 +61,7 @@ final class AcmeOrder {
     /** The time after which an order whose certificate cannot be downloaded is abandoned. */
     private static final Duration MAX_FINALIZED_AGE = Duration.ofDays(1);
 
-    private final Parts parts;
+    private final Dependencies dependencies;
     private final SecureRandom random = new SecureRandom();
 
     /**
@@ -69,7 +69,7 @@ final class AcmeOrder {
      *
      * @param shared whether this node has a shared port for TLS-ALPN-01
      */
-    record Parts(
+    record Dependencies(
             AcmeConfig config,
             Cluster cluster,
             AcmeStore rows,
@@ -78,8 +78,8 @@ final class AcmeOrder {
             boolean shared,
             Supplier<Instant> clock) {}
 
-    AcmeOrder(Parts parts) {
-        this.parts = parts;
+    AcmeOrder(Dependencies dependencies) {
+        this.dependencies = dependencies;
     }
 
     static Session session(AcmeConfig config) {
@@ -89,7 +89,7 @@ final class AcmeOrder {
     }
 
     private String directory() {
-        return parts.config().directory().toString();
+        return dependencies.config().directory().toString();
     }
 
     /**
@@ -101,7 +101,7 @@ final class AcmeOrder {
     Map<String, AcmeFailure> run(OrderPlan plan)
             throws AcmeFailure, ConsoleException, PkiException, InterruptedException {
         try {
-            Session session = session(parts.config());
+            Session session = session(dependencies.config());
             return resume(session) ? Map.of() : issue(session, plan);
         } catch (AcmeException failed) {
             throw AcmeFailure.of(failed, directory());
@@ -119,14 +119,14 @@ final class AcmeOrder {
     /** Completes an order that an earlier attempt finalized. Returns false if there is none, or if the CA has lost it. */
     private boolean resume(Session session)
             throws AcmeException, AcmeFailure, ConsoleException, InterruptedException, IOException {
-        FinalizedOrder finalized = parts.rows().finalized();
+        FinalizedOrder finalized = dependencies.rows().finalized();
         if (finalized == null) {
             return false;
         }
-        AcmeStore.Account account = parts.rows().account(directory());
+        AcmeStore.Account account = dependencies.rows().account(directory());
         if (account != null
                 && finalized.directory().equals(directory())
-                && parts.clock().get().isBefore(finalized.at().plus(MAX_FINALIZED_AGE))) {
+                && dependencies.clock().get().isBefore(finalized.at().plus(MAX_FINALIZED_AGE))) {
             try {
                 Order order = login(session, account)
                         .bindOrder(URI.create(finalized.location()).toURL());
@@ -141,7 +141,7 @@ final class AcmeOrder {
                 }
             }
         }
-        Await.done(parts.rows().deleteFinalized(), Await.CHANGE_TIMEOUT);
+        Await.done(dependencies.rows().deleteFinalized(), Await.CHANGE_TIMEOUT);
         return false;
     }
 
@@ -183,7 +183,7 @@ final class AcmeOrder {
     /** Creates the order with the cluster's account, or with a new account if the CA does not accept that one. */
     private Order place(Session session, List<String> names, @Nullable X509Certificate replaces)
             throws AcmeException, ConsoleException, PkiException, GeneralSecurityException, IOException {
-        AcmeStore.Account known = parts.rows().account(directory());
+        AcmeStore.Account known = dependencies.rows().account(directory());
         if (known != null) {
             try {
                 return place(login(session, known), names, replaces);
@@ -219,10 +219,10 @@ final class AcmeOrder {
             throws AcmeException, GeneralSecurityException, ConsoleException, PkiException {
         KeyPair key = Certificates.generate(random);
         AccountBuilder builder = new AccountBuilder().agreeToTermsOfService().useKeyPair(key);
-        parts.config().contacts().forEach(builder::addContact);
+        dependencies.config().contacts().forEach(builder::addContact);
         AcmeStore.Account account = new AcmeStore.Account(
                 directory(), builder.create(session).getLocation().toString(), key);
-        Await.done(parts.rows().account(account, parts.clock().get()), Await.CHANGE_TIMEOUT);
+        Await.done(dependencies.rows().account(account, dependencies.clock().get()), Await.CHANGE_TIMEOUT);
         return account;
     }
 
@@ -234,8 +234,8 @@ final class AcmeOrder {
                 order.getLocation().toString(),
                 List.copyOf(names),
                 Certificates.generate(random),
-                parts.clock().get());
-        Await.done(parts.rows().finalized(finalized), Await.CHANGE_TIMEOUT);
+                dependencies.clock().get());
+        Await.done(dependencies.rows().finalized(finalized), Await.CHANGE_TIMEOUT);
         complete(order, finalized);
     }
 
@@ -266,7 +266,7 @@ final class AcmeOrder {
         List<Authorization> open = new ArrayList<>();
         List<TokenChallenge> offered = new ArrayList<>();
         List<AcmeChallengeStore.Challenge> known = new ArrayList<>();
-        Instant end = parts.clock().get().plus(ORDER_TIMEOUT);
+        Instant end = dependencies.clock().get().plus(ORDER_TIMEOUT);
         for (Authorization authorization : order.getAuthorizations()) {
             if (authorization.getStatus() != Status.VALID) {
                 String name = authorization.getIdentifier().getDomain();
@@ -279,25 +279,28 @@ final class AcmeOrder {
         if (open.isEmpty()) {
             return failures;
         }
-        Await.appliedEverywhere(parts.cluster(), parts.challenges().replace(known));
+        Await.appliedEverywhere(
+                dependencies.cluster(), dependencies.challenges().replace(known));
         try {
             for (TokenChallenge challenge : offered) {
                 challenge.trigger();
             }
             for (int i = 0; i < open.size(); i++) {
                 if (open.get(i).waitForCompletion(STEP_TIMEOUT) != Status.VALID) {
-                    TokenChallenge asked = offered.get(i);
-                    asked.fetch();
+                    TokenChallenge offeredChallenge = offered.get(i);
+                    offeredChallenge.fetch();
                     String name = known.get(i).name();
                     failures.put(
                             name,
                             AcmeFailure.of(
-                                    name, asked.getType(), asked.getError().orElse(null)));
+                                    name,
+                                    offeredChallenge.getType(),
+                                    offeredChallenge.getError().orElse(null)));
                 }
             }
             return failures;
         } finally {
-            Await.done(parts.challenges().replace(List.of()), Await.CHANGE_TIMEOUT);
+            Await.done(dependencies.challenges().replace(List.of()), Await.CHANGE_TIMEOUT);
         }
     }
 
@@ -310,8 +313,8 @@ final class AcmeOrder {
     }
 
     private TokenChallenge choose(Authorization authorization, String name) throws AcmeFailure {
-        boolean byTls = parts.config().challengeType() == AcmeConfig.ChallengeType.TLS_ALPN_01
-                || (parts.config().challengeType() == AcmeConfig.ChallengeType.AUTO && parts.shared());
+        boolean byTls = dependencies.config().challengeType() == AcmeConfig.ChallengeType.TLS_ALPN_01
+                || (dependencies.config().challengeType() == AcmeConfig.ChallengeType.AUTO && dependencies.shared());
         Class<? extends TokenChallenge> wanted = byTls ? TlsAlpn01Challenge.class : Http01Challenge.class;
         return authorization
                 .findChallenge(wanted)
@@ -326,12 +329,12 @@ final class AcmeOrder {
             throws AcmeFailure, ConsoleException {
         byte[] keyPem = PemText.write(order.key().getPrivate());
         byte[] chainPem = PemText.write(chain.toArray());
-        Instant now = parts.clock().get();
+        Instant now = dependencies.clock().get();
         try {
             ServerIdentity issued =
                     IdentityFiles.read(new PkiFile("acme.key", keyPem), new PkiFile("acme.crt", chainPem), null, now);
             List<String> objections =
-                    parts.preflight().objections(issued, order.names().get(0), now);
+                    dependencies.preflight().objections(issued, order.names().get(0), now);
             if (!objections.isEmpty()) {
                 throw new AcmeFailure(
                         "clients would reject the issued certificate: " + String.join("; ", objections),
@@ -342,9 +345,9 @@ final class AcmeOrder {
                     "the issued certificate cannot be used: " + unusable.getMessage(),
                     "contact the certificate authority, or choose another one with trestle.acme.directory");
         }
-        AcmeStore.Origin origin =
-                new AcmeStore.Origin(directory(), order.names(), parts.config().fingerprint(), now);
-        Await.appliedEverywhere(parts.cluster(), parts.rows().storeCertificate(keyPem, chainPem, origin));
+        AcmeStore.Origin origin = new AcmeStore.Origin(
+                directory(), order.names(), dependencies.config().fingerprint(), now);
+        Await.appliedEverywhere(dependencies.cluster(), dependencies.rows().storeCertificate(keyPem, chainPem, origin));
         log.info("obtained a new certificate for {}", order.names());
     }
 }

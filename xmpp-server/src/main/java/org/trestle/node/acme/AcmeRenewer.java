@@ -59,16 +59,16 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
 
     private static final String SEE_STATUS = "\"pki acme status\" shows its result";
 
-    private final Parts parts;
+    private final Dependencies dependencies;
     private final TaskMonitor monitor;
     private final AcmeOrder order;
     private final RenewalSchedule schedule;
     private final OrderPlanner planner;
     private final AtomicBoolean renewalRequested = new AtomicBoolean();
     private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor(task -> {
-        Thread made = new Thread(task, "acme");
-        made.setDaemon(true);
-        return made;
+        Thread newThread = new Thread(task, "acme");
+        newThread.setDaemon(true);
+        return newThread;
     });
     private @Nullable Subscription issued;
 
@@ -94,7 +94,7 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
      * @param wanted whether this node would use the certificate, because it has no other
      * @param renewed called on the state machine thread when a new certificate is stored
      */
-    public record Parts(
+    public record Dependencies(
             AcmeConfig config,
             Cluster cluster,
             AcmeNames names,
@@ -106,19 +106,19 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
             Runnable renewed,
             Supplier<Instant> clock) {}
 
-    public AcmeRenewer(Parts parts, MeterRegistry registry) {
+    public AcmeRenewer(Dependencies dependencies, MeterRegistry registry) {
         this.monitor = new TaskMonitor("acme", registry);
-        this.parts = parts;
-        this.schedule = new RenewalSchedule(parts.config(), parts.rows());
-        this.planner = new OrderPlanner(parts.config(), parts.names(), schedule);
-        this.order = new AcmeOrder(new AcmeOrder.Parts(
-                parts.config(),
-                parts.cluster(),
-                parts.rows(),
-                parts.challenges(),
-                parts.preflight(),
-                parts.shared(),
-                parts.clock()));
+        this.dependencies = dependencies;
+        this.schedule = new RenewalSchedule(dependencies.config(), dependencies.rows());
+        this.planner = new OrderPlanner(dependencies.config(), dependencies.names(), schedule);
+        this.order = new AcmeOrder(new AcmeOrder.Dependencies(
+                dependencies.config(),
+                dependencies.cluster(),
+                dependencies.rows(),
+                dependencies.challenges(),
+                dependencies.preflight(),
+                dependencies.shared(),
+                dependencies.clock()));
     }
 
     /**
@@ -129,13 +129,13 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
      *     because nodes that disagree would replace each other's certificates
      */
     public void addNames(Supplier<? extends Collection<String>> contributor) {
-        parts.names().add(contributor);
+        dependencies.names().add(contributor);
     }
 
     /** Starts the periodic checks if ACME is enabled. */
     public void begin() {
-        if (parts.config().enabled()) {
-            issued = parts.rows().watch(parts.renewed());
+        if (dependencies.config().enabled()) {
+            issued = dependencies.rows().watch(dependencies.renewed());
             thread.scheduleWithFixedDelay(
                     () -> check(Trigger.TIMER), 0, CHECK_INTERVAL.toMillis(), TimeUnit.MILLISECONDS);
         }
@@ -147,18 +147,18 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
      * @return a stage that completes when the check has ended; failures are reported as alarms
      */
     public CompletionStage<Void> now() {
-        return parts.config().enabled()
+        return dependencies.config().enabled()
                 ? CompletableFuture.runAsync(() -> check(Trigger.SIGNAL), thread)
                 : CompletableFuture.completedFuture(null);
     }
 
     @Override
     public void renew() throws ConsoleException {
-        if (!parts.config().enabled()) {
+        if (!dependencies.config().enabled()) {
             throw new ConsoleException("ACME is disabled on this node; set trestle.acme.enabled and "
                     + "trestle.acme.terms-agreed to true, and restart the node");
         }
-        if (!parts.wanted().getAsBoolean()) {
+        if (!dependencies.wanted().getAsBoolean()) {
             throw new ConsoleException("this node does not use the ACME certificate, because another one is installed "
                     + "or is named in trestle.tls; \"xmpp certs none\" removes an installed one");
         }
@@ -190,15 +190,15 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
     public AcmeStatus status() throws ConsoleException {
         Issued current;
         try {
-            current = parts.rows().issued(parts.clock().get());
+            current = dependencies.rows().issued(dependencies.clock().get());
         } catch (PkiException unusable) {
             throw new ConsoleException("the stored ACME certificate is unusable: " + unusable.getMessage(), unusable);
         }
-        boolean enabled = parts.config().enabled();
+        boolean enabled = dependencies.config().enabled();
         return new AcmeStatus(
                 enabled,
-                parts.config().directory().toString(),
-                parts.names().wanted(),
+                dependencies.config().directory().toString(),
+                dependencies.names().wanted(),
                 current == null ? List.of() : HostNames.of(current.certificate()),
                 current == null ? null : current.certificate().getNotAfter().toInstant(),
                 current == null || !enabled ? null : schedule.renewAt(current),
@@ -211,40 +211,41 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
 
     private void check(Trigger trigger) {
         try {
-            boolean due = trigger != Trigger.TIMER || !parts.clock().get().isBefore(nextCheck);
-            if (due && parts.cluster().serving() && parts.wanted().getAsBoolean()) {
+            boolean due =
+                    trigger != Trigger.TIMER || !dependencies.clock().get().isBefore(nextCheck);
+            if (due && dependencies.cluster().serving() && dependencies.wanted().getAsBoolean()) {
                 attempt(trigger);
             }
             if (due) {
                 monitor.succeeded();
             }
-        } catch (AcmeFailure recorded) {
+        } catch (AcmeFailure exception) {
             monitor.succeeded(); // An order that the certificate authority refuses has its own alarm.
         } catch (ConsoleException | PkiException unusable) {
-            nextCheck = parts.clock().get().plus(INITIAL_BACKOFF);
+            nextCheck = dependencies.clock().get().plus(INITIAL_BACKOFF);
             log.warn("cannot order a certificate at the moment: {}", unusable.getMessage());
             monitor.failed(unusable);
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
         } catch (RuntimeException unexpected) {
             // An exception would cancel the periodic task.
-            nextCheck = parts.clock().get().plus(INITIAL_BACKOFF);
+            nextCheck = dependencies.clock().get().plus(INITIAL_BACKOFF);
             log.error("ACME certificate order failed: internal error; will retry", unexpected);
             monitor.failed(unexpected);
         }
     }
 
     private @Nullable OrderPlan plan(Trigger trigger) throws PkiException {
-        Instant now = parts.clock().get();
-        return planner.plan(parts.rows().issued(now), trigger == Trigger.COMMAND, now);
+        Instant now = dependencies.clock().get();
+        return planner.plan(dependencies.rows().issued(now), trigger == Trigger.COMMAND, now);
     }
 
     /** Orders a certificate if one is needed, no other node is ordering it, and the backoff has passed. */
     private void attempt(Trigger trigger) throws AcmeFailure, ConsoleException, PkiException, InterruptedException {
         OrderPlan plan = plan(trigger);
-        OrderStatus before = parts.rows().progress();
-        Instant now = parts.clock().get();
-        String self = parts.cluster().self().toString();
+        OrderStatus before = dependencies.rows().progress();
+        Instant now = dependencies.clock().get();
+        String self = dependencies.cluster().self().toString();
         if (plan == null) {
             if (trigger == Trigger.COMMAND) {
                 throw new ConsoleException("there is no name to certify; set a public domain with \"xmpp domain\", "
@@ -255,11 +256,11 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
                 // The failed order has become unnecessary, for example because its domain was removed. The node that
                 // placed it clears it at once. Other nodes do so only once it is abandoned, because the ordering node
                 // may have newer options or renewal information.
-                Await.done(parts.rows().clearOrder(), Await.CHANGE_TIMEOUT);
+                Await.done(dependencies.rows().clearOrder(), Await.CHANGE_TIMEOUT);
             }
             return;
         }
-        String fingerprint = plan.fingerprint(parts.config().directory().toString());
+        String fingerprint = plan.fingerprint(dependencies.config().directory().toString());
         // The backoff does not apply if the failed order had a different plan. This node skips the backoff only once
         // for each of its plans, because nodes with different plans would otherwise take turns ordering without a
         // pause.
@@ -279,7 +280,7 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
                 before.version());
         boolean claimedElsewhere = !before.by().equals(self) && now.isBefore(before.until());
         if (claimedElsewhere
-                || !Await.done(parts.rows().progress(claim), Await.CHANGE_TIMEOUT)
+                || !Await.done(dependencies.rows().progress(claim), Await.CHANGE_TIMEOUT)
                         .applied()) {
             if (trigger == Trigger.COMMAND) {
                 throw new ConsoleException(ErrorCategory.BUSY, "another node is placing an order; " + SEE_STATUS);
@@ -289,7 +290,7 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
         lastAttempted = fingerprint;
         OrderPlan confirmed = plan(trigger); // Another node may just have obtained the certificate.
         if (confirmed == null) {
-            Await.done(parts.rows().clearOrder(), Await.CHANGE_TIMEOUT);
+            Await.done(dependencies.rows().clearOrder(), Await.CHANGE_TIMEOUT);
         } else {
             execute(confirmed, failures);
         }
@@ -301,7 +302,7 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
         log.info(
                 "ordering a certificate for {} from {}: {}",
                 plan.names(),
-                parts.config().directory(),
+                dependencies.config().directory(),
                 plan.reason().description);
         Map<String, AcmeFailure> omitted;
         try {
@@ -310,9 +311,9 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
             recordFailure(failuresBefore, "no certificate was issued by " + authority() + ": ", failed);
             throw failed;
         }
-        omitted.keySet().retainAll(parts.names().wanted());
+        omitted.keySet().retainAll(dependencies.names().wanted());
         if (omitted.isEmpty()) {
-            Await.done(parts.rows().clearOrder(), Await.CHANGE_TIMEOUT);
+            Await.done(dependencies.rows().clearOrder(), Await.CHANGE_TIMEOUT);
         } else {
             recordFailure(
                     failuresBefore,
@@ -322,12 +323,12 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
     }
 
     private String authority() {
-        return parts.config().directory().getHost();
+        return dependencies.config().directory().getHost();
     }
 
     private void recordFailure(int failuresBefore, String prefix, AcmeFailure failed) throws ConsoleException {
-        Instant now = parts.clock().get();
-        Duration initial = parts.rows().finalized() == null ? INITIAL_BACKOFF : INITIAL_DOWNLOAD_BACKOFF;
+        Instant now = dependencies.clock().get();
+        Duration initial = dependencies.rows().finalized() == null ? INITIAL_BACKOFF : INITIAL_DOWNLOAD_BACKOFF;
         Duration pause = initial.multipliedBy(1L << Math.min(failuresBefore, MAX_DOUBLINGS));
         Instant next = now.plus(pause.compareTo(MAX_BACKOFF) < 0 ? pause : MAX_BACKOFF);
         Instant allowed = failed.notBefore();
@@ -336,9 +337,10 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
         }
         String problem = prefix + failed.getMessage();
         log.warn("{}; {}. The next attempt is at {}", problem, failed.remedy(), next);
-        OrderStatus written = parts.rows().progress();
+        OrderStatus written = dependencies.rows().progress();
         Await.done(
-                parts.rows()
+                dependencies
+                        .rows()
                         .progress(new OrderStatus(
                                 written.by(),
                                 now,
@@ -360,8 +362,8 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
      */
     public List<CertificateProblem> concerns() {
         List<CertificateProblem> concerns = new ArrayList<>();
-        OrderStatus last = parts.rows().progress();
-        if (parts.config().enabled() && !last.problem().isEmpty()) {
+        OrderStatus last = dependencies.rows().progress();
+        if (dependencies.config().enabled() && !last.problem().isEmpty()) {
             concerns.add(new CertificateProblem(
                     CertificateProblem.Kind.NOT_RENEWED,
                     "acme",

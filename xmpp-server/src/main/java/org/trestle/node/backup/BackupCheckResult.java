@@ -24,7 +24,7 @@ record BackupCheckResult(BackupSummary summary, long heap) {
     static final Fields<BackupCheckResult> FIELDS = Fields.<BackupCheckResult>of()
             .with("usable", Schema.FLAG, BackupCheckResult::fits)
             .with("Backup of", "domains", Schema.list(Schema.TEXT), checked -> checked.summary.domains())
-            .with("Made", "made", Schema.TEXT, checked -> checked.made())
+            .with("Made", "made", Schema.TEXT, checked -> checked.createdAt())
             .with("version", Schema.TEXT, checked -> checked.contents().version())
             .with("Holds", "holds", Schema.TEXT, checked -> checked.summary.describe())
             .with("counts", Schema.map(Schema.NUMBER), checked -> checked.counts())
@@ -38,7 +38,7 @@ record BackupCheckResult(BackupSummary summary, long heap) {
         return summary.contents();
     }
 
-    private String made() {
+    private String createdAt() {
         return time(contents().createdAt());
     }
 

@@ -27,7 +27,7 @@ public final class BackupCommands implements Capability {
     /** The minimum passphrase length. An attacker who obtains the file can guess without a rate limit. */
     private static final int MIN_PASSPHRASE_CHARS = 8;
 
-    private final Parts parts;
+    private final Dependencies dependencies;
 
     /**
      * The dependencies.
@@ -35,7 +35,7 @@ public final class BackupCommands implements Capability {
      * @param own this node's local files
      * @param guests whether an account is a guest account, which expires automatically
      */
-    public record Parts(
+    public record Dependencies(
             Cluster cluster,
             Membership membership,
             BackupCreator snapshots,
@@ -45,8 +45,8 @@ public final class BackupCommands implements Capability {
             NodeStateManager changes,
             Predicate<String> guests) {}
 
-    public BackupCommands(Parts parts) {
-        this.parts = parts;
+    public BackupCommands(Dependencies dependencies) {
+        this.dependencies = dependencies;
     }
 
     @Override
@@ -83,12 +83,16 @@ public final class BackupCommands implements Capability {
     }
 
     private FileResult rollback(Request request) throws ConsoleException, IOException {
-        return new RollbackProcedure(parts.cluster(), parts.snapshots(), parts.guests()).run(request);
+        return new RollbackProcedure(dependencies.cluster(), dependencies.snapshots(), dependencies.guests())
+                .run(request);
     }
 
     private RestoreResult restore(Request request) throws ConsoleException, IOException {
-        return new RestoreProcedure(parts.cluster(), parts.membership(), parts.own())
-                .run(request, new NodeFilesRestorer(parts.own(), parts.xmpp(), parts.turn(), parts.changes()));
+        return new RestoreProcedure(dependencies.cluster(), dependencies.membership(), dependencies.own())
+                .run(
+                        request,
+                        new NodeFilesRestorer(
+                                dependencies.own(), dependencies.xmpp(), dependencies.turn(), dependencies.changes()));
     }
 
     /** Returns {@code backup check}, the only backup command that works without a running node. */
@@ -126,10 +130,11 @@ public final class BackupCommands implements Capability {
             throw new ConsoleException("the passphrase must have at least " + MIN_PASSPHRASE_CHARS
                     + " characters, because anyone who obtains the file can try unlimited guesses");
         }
-        ReadBarrier.await(parts.cluster(), request);
+        ReadBarrier.await(dependencies.cluster(), request);
         OutputStream out = new BufferedOutputStream(file, BackupCipher.BLOCK_BYTES);
-        BackupSummary summary = parts.snapshots()
-                .write(out, BackupCipher.of(passphrase, parts.snapshots().random()));
+        BackupSummary summary = dependencies
+                .snapshots()
+                .write(out, BackupCipher.of(passphrase, dependencies.snapshots().random()));
         out.flush();
         String place = file.finish();
         BackupManifest contents = summary.contents();

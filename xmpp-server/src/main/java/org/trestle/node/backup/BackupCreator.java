@@ -55,7 +55,7 @@ public final class BackupCreator {
         this.clock = clock;
         query.register(
                 FILES,
-                question -> question.equals(NO_FILES)
+                request -> request.equals(NO_FILES)
                         ? CompletableFuture.completedFuture(List.of())
                         : CompletableFuture.supplyAsync(() -> rows(files, state.get()), executor));
     }
@@ -88,7 +88,7 @@ public final class BackupCreator {
     }
 
     /** Writes a complete backup and returns its summary. */
-    BackupSummary write(OutputStream to, BackupCipher seal) throws ConsoleException, IOException {
+    BackupSummary write(OutputStream to, BackupCipher cipher) throws ConsoleException, IOException {
         TablesImage tables = cluster.tables().image();
         BackupManifest contents = new BackupManifest(
                 clock.instant(),
@@ -97,7 +97,7 @@ public final class BackupCreator {
                 caution(),
                 cluster.status().clustered(),
                 members());
-        BackupWriter.write(to, seal, contents, tables);
+        BackupWriter.write(to, cipher, contents, tables);
         return BackupSummary.of(contents, tables);
     }
 

@@ -66,15 +66,15 @@ final class BackupFile {
             try {
                 terminal.open(name + EXTENSION).close();
                 return name + EXTENSION;
-            } catch (ConsoleException also) {
-                missing.addSuppressed(also);
+            } catch (ConsoleException failure) {
+                missing.addSuppressed(failure);
                 throw missing;
             }
         }
     }
 
-    private static ConsoleException refused(String name, UnusableFileException why) {
-        return new ConsoleException(name + " cannot be used: " + why.getMessage() + ". Nothing was changed", why);
+    private static ConsoleException refused(String name, UnusableFileException cause) {
+        return new ConsoleException(name + " cannot be used: " + cause.getMessage() + ". Nothing was changed", cause);
     }
 
     BackupSummary summary() {

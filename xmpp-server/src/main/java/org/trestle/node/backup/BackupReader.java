@@ -23,10 +23,10 @@ final class BackupReader {
                     new BufferedInputStream(new DecryptingInputStream(from, cipher), BackupCipher.BLOCK_BYTES));
             contents = BackupManifest.read(in);
             table = in.readUTF();
-        } catch (UnreadableException newer) {
+        } catch (UnreadableException exception) {
             throw new UnusableFileException(
                     "it was written by a newer version of Trestle; use that version or a later one");
-        } catch (EOFException odd) {
+        } catch (EOFException failure) {
             throw truncated();
         }
     }
@@ -59,7 +59,7 @@ final class BackupReader {
                 throw new UnusableFileException("it has extra data at the end; use another copy");
             }
             return null;
-        } catch (EOFException odd) {
+        } catch (EOFException failure) {
             throw truncated();
         }
     }

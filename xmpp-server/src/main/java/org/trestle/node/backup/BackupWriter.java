@@ -18,10 +18,10 @@ final class BackupWriter {
 
     private BackupWriter() {}
 
-    static void write(OutputStream to, BackupCipher seal, BackupManifest contents, TablesImage tables)
+    static void write(OutputStream to, BackupCipher cipher, BackupManifest contents, TablesImage tables)
             throws IOException {
-        EncryptingOutputStream sealed = new EncryptingOutputStream(to, seal);
-        FORMAT.write(new BufferedOutputStream(sealed, BackupCipher.BLOCK_BYTES), out -> {
+        EncryptingOutputStream encrypted = new EncryptingOutputStream(to, cipher);
+        FORMAT.write(new BufferedOutputStream(encrypted, BackupCipher.BLOCK_BYTES), out -> {
             contents.write(out);
             for (String table : order(tables)) {
                 rows(
@@ -31,7 +31,7 @@ final class BackupWriter {
             }
             out.writeUTF("");
         });
-        sealed.close();
+        encrypted.close();
     }
 
     private static List<String> order(TablesImage tables) {

@@ -11,15 +11,15 @@ import org.trestle.node.shell.UnusableFileException;
  */
 final class DecryptingInputStream extends InputStream {
     private final InputStream from;
-    private final BackupCipher seal;
+    private final BackupCipher cipher;
     private byte[] block = new byte[0];
     private int read;
     private long number;
     private boolean last;
 
-    DecryptingInputStream(InputStream from, BackupCipher seal) {
+    DecryptingInputStream(InputStream from, BackupCipher cipher) {
         this.from = from;
-        this.seal = seal;
+        this.cipher = cipher;
     }
 
     @Override
@@ -52,8 +52,8 @@ final class DecryptingInputStream extends InputStream {
                 if (ciphertext.length < BackupCipher.TAG_BYTES) {
                     throw new GeneralSecurityException("the block is too short");
                 }
-                block = seal.cipher(Cipher.DECRYPT_MODE, number, last).doFinal(ciphertext);
-            } catch (GeneralSecurityException wrong) {
+                block = cipher.cipher(Cipher.DECRYPT_MODE, number, last).doFinal(ciphertext);
+            } catch (GeneralSecurityException failure) {
                 throw new UnusableFileException((last ? "it is truncated or damaged" : "it is damaged")
                         + " after the first " + number * (BackupCipher.BLOCK_BYTES >> 10) + " KiB; use another copy");
             }

@@ -8,16 +8,16 @@ import javax.crypto.Cipher;
 /** Encrypts its input block by block. Closing it does not close the underlying stream. */
 final class EncryptingOutputStream extends OutputStream {
     private final OutputStream to;
-    private final BackupCipher seal;
+    private final BackupCipher cipher;
     private final byte[] block = new byte[BackupCipher.BLOCK_BYTES];
     private int filled;
     private long number;
     private boolean closed;
 
-    EncryptingOutputStream(OutputStream to, BackupCipher seal) throws IOException {
+    EncryptingOutputStream(OutputStream to, BackupCipher cipher) throws IOException {
         this.to = to;
-        this.seal = seal;
-        to.write(seal.header());
+        this.cipher = cipher;
+        to.write(cipher.header());
     }
 
     @Override
@@ -34,14 +34,14 @@ final class EncryptingOutputStream extends OutputStream {
             filled += some;
             done += some;
             if (filled == block.length) {
-                seal(false);
+                cipher(false);
             }
         }
     }
 
-    private void seal(boolean last) throws IOException {
+    private void cipher(boolean last) throws IOException {
         try {
-            to.write(seal.cipher(Cipher.ENCRYPT_MODE, number++, last).doFinal(block, 0, filled));
+            to.write(cipher.cipher(Cipher.ENCRYPT_MODE, number++, last).doFinal(block, 0, filled));
             filled = 0;
         } catch (GeneralSecurityException impossible) {
             throw new IllegalStateException(impossible);
@@ -52,7 +52,7 @@ final class EncryptingOutputStream extends OutputStream {
     public void close() throws IOException {
         if (!closed) {
             closed = true;
-            seal(true);
+            cipher(true);
         }
     }
 }

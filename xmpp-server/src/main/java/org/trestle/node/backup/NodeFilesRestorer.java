@@ -25,7 +25,7 @@ final class NodeFilesRestorer {
     private final XmppControl xmpp;
     private final TurnControl turn;
     private final NodeStateManager changes;
-    private final List<String> remarks = new ArrayList<>();
+    private final List<String> messages = new ArrayList<>();
 
     NodeFilesRestorer(NodeFiles own, XmppControl xmpp, TurnControl turn, NodeStateManager changes) {
         this.own = own;
@@ -53,14 +53,14 @@ final class NodeFilesRestorer {
         attempt("the settings of this node", () -> settings(files, sameAddress));
         attempt("the certificate", () -> certificate(files, sameAddress));
         attempt("the relay's settings", () -> turn.change(relay(files, sameAddress)));
-        return remarks;
+        return messages;
     }
 
-    private void attempt(String what, Part part) {
+    private void attempt(String subject, Part part) {
         try {
             part.run();
         } catch (ConsoleException | IOException | PkiException refused) {
-            remarks.add(what + " could not be restored: " + refused.getMessage());
+            messages.add(subject + " could not be restored: " + refused.getMessage());
         }
     }
 
@@ -122,7 +122,7 @@ final class NodeFilesRestorer {
         NodeState after = xmpp.state().withEnabled(saved.enabled());
         xmpp.change(sameAddress ? after.withListen(saved.listen()).withDns(saved.dns()) : after);
         if (!saved.enabled()) {
-            remarks.add("XMPP is disabled on this node, as in the backup; start it with \"xmpp enable\"");
+            messages.add("XMPP is disabled on this node, as in the backup; start it with \"xmpp enable\"");
         }
     }
 

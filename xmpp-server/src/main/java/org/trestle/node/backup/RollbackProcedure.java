@@ -83,12 +83,12 @@ final class RollbackProcedure {
     }
 
     private void requireAllMembers() throws ConsoleException {
-        List<String> unable = snapshots.unavailableNodes();
-        if (!unable.isEmpty()) {
+        List<String> unavailable = snapshots.unavailableNodes();
+        if (!unavailable.isEmpty()) {
             throw new ConsoleException(
                     ErrorCategory.BUSY,
                     "a rollback of this size requires all members to be up and to run this version; "
-                            + String.join(", ", unable) + " did not respond. Nothing was changed");
+                            + String.join(", ", unavailable) + " did not respond. Nothing was changed");
         }
     }
 

@@ -68,9 +68,9 @@ public final class ClusterCommands implements Capability {
     private final Cluster cluster;
     private final Membership membership;
     private final PkiFileResolver files;
-    private final ServiceSwitch service;
+    private final XmppServiceToggle service;
 
-    public ClusterCommands(Cluster cluster, Membership membership, PkiFileResolver files, ServiceSwitch service) {
+    public ClusterCommands(Cluster cluster, Membership membership, PkiFileResolver files, XmppServiceToggle service) {
         this.cluster = cluster;
         this.membership = membership;
         this.files = files;

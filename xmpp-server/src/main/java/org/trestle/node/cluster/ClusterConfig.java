@@ -53,8 +53,8 @@ public record ClusterConfig(Duration election, Duration heartbeat, Duration leas
                     node.node().client(),
                     tuning,
                     lease);
-        } catch (IllegalArgumentException wrong) {
-            throw new ConsoleException(wrong.getMessage() + " (trestle.node.name)", wrong);
+        } catch (IllegalArgumentException failure) {
+            throw new ConsoleException(failure.getMessage() + " (trestle.node.name)", failure);
         }
     }
 }

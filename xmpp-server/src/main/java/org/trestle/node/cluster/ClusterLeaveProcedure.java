@@ -17,9 +17,9 @@ public final class ClusterLeaveProcedure {
 
     private final Cluster cluster;
     private final Membership membership;
-    private final ServiceSwitch service;
+    private final XmppServiceToggle service;
 
-    public ClusterLeaveProcedure(Cluster cluster, Membership membership, ServiceSwitch service) {
+    public ClusterLeaveProcedure(Cluster cluster, Membership membership, XmppServiceToggle service) {
         this.cluster = cluster;
         this.membership = membership;
         this.service = service;

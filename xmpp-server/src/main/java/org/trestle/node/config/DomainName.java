@@ -29,9 +29,9 @@ public final class DomainName {
         try {
             jid = Jid.of(text.strip());
         } catch (IllegalArgumentException notValid) {
-            String why = String.valueOf(notValid.getMessage());
+            String reason = String.valueOf(notValid.getMessage());
             throw new IllegalArgumentException(
-                    suggestion(text, ": " + why.substring(why.lastIndexOf(" is not legal, ") + 15)));
+                    suggestion(text, ": " + reason.substring(reason.lastIndexOf(" is not legal, ") + 15)));
         }
         if (!(jid instanceof DomainJid)
                 || jid.resource() != null

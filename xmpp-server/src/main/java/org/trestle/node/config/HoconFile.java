@@ -63,8 +63,8 @@ final class HoconFile {
         String text = text(file);
         fileNames.add(name);
         boolean isHocon = !name.endsWith(".properties");
-        HoconSyntaxCheck.Mistake mistake = isHocon ? HoconSyntaxCheck.firstMistake(text) : null;
-        if (mistake == null || !mistake.changesValue) {
+        HoconSyntaxCheck.SyntaxError syntaxError = isHocon ? HoconSyntaxCheck.firstError(text) : null;
+        if (syntaxError == null || !syntaxError.changesValue) {
             try {
                 ConfigParseOptions options = ConfigParseOptions.defaults()
                         .setSyntaxFromFilename(name)
@@ -72,12 +72,12 @@ final class HoconFile {
                         .setIncluder(new Includer(file, depth));
                 return ConfigFactory.parseString(text, options).root();
             } catch (ConfigException invalid) {
-                if (mistake == null) {
+                if (syntaxError == null) {
                     throw invalid;
                 }
             }
         }
-        throw new ConfigurationException(file + ", line " + mistake.line + ": " + mistake.getMessage());
+        throw new ConfigurationException(file + ", line " + syntaxError.line + ": " + syntaxError.getMessage());
     }
 
     private static String text(Path file) throws ConfigurationException {

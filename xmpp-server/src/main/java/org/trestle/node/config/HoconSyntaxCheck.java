@@ -23,7 +23,7 @@ final class HoconSyntaxCheck {
     private static final char END = '\0';
 
     /** A mistake, on a line that is counted from 1. */
-    static final class Mistake extends Exception {
+    static final class SyntaxError extends Exception {
         private static final long serialVersionUID = 1L;
 
         final int line;
@@ -31,7 +31,7 @@ final class HoconSyntaxCheck {
         /** Whether the mistake counts even if the text is valid HOCON, because a value would be misread. */
         final boolean changesValue;
 
-        private Mistake(int line, String description, boolean changesValue) {
+        private SyntaxError(int line, String description, boolean changesValue) {
             super(description, null, false, false);
             this.line = line;
             this.changesValue = changesValue;
@@ -57,22 +57,22 @@ final class HoconSyntaxCheck {
      *
      * @param text has only line feeds as line ends, and no NUL
      */
-    static @Nullable Mistake firstMistake(String text) {
+    static @Nullable SyntaxError firstError(String text) {
         try {
             new HoconSyntaxCheck(text).file();
             return null;
-        } catch (Mistake mistake) {
-            return mistake;
+        } catch (SyntaxError syntaxError) {
+            return syntaxError;
         }
     }
 
-    private void file() throws Mistake {
+    private void file() throws SyntaxError {
         skipLines();
         if (peek() == '{') {
             section(at++);
             skipLines();
             if (peek() != END) {
-                throw mistake(at, "there is text after the } that ends the configuration");
+                throw syntaxError(at, "there is text after the } that ends the configuration");
             }
         } else {
             section(-1);
@@ -84,13 +84,13 @@ final class HoconSyntaxCheck {
      *
      * @param open the position of the section's {, or -1 at the top level
      */
-    private void section(int open) throws Mistake {
+    private void section(int open) throws SyntaxError {
         for (skipLines(); peek() != '}'; skipLines()) {
             if (peek() == END) {
                 if (open < 0) {
                     return;
                 }
-                throw mistake(
+                throw syntaxError(
                         misalignedBrace >= 0 ? misalignedBrace : open, "the { is never closed; add the missing }");
             }
             option();
@@ -98,7 +98,7 @@ final class HoconSyntaxCheck {
             at += peek() == ',' ? 1 : 0;
         }
         if (open < 0) {
-            throw mistake(at, "the } closes no section; remove it, or add the missing { above it");
+            throw syntaxError(at, "the } closes no section; remove it, or add the missing { above it");
         }
         if (misalignedBrace < 0 && indentation(at) < indentation(open)) {
             misalignedBrace = open;
@@ -106,7 +106,7 @@ final class HoconSyntaxCheck {
         at++;
     }
 
-    private void option() throws Mistake {
+    private void option() throws SyntaxError {
         int start = at;
         if (INCLUDE.matcher(text).region(at, text.length()).lookingAt()) {
             at += "include".length();
@@ -119,7 +119,7 @@ final class HoconSyntaxCheck {
             at += peek() == '+' ? 2 : 1;
             skipLines();
         } else if (peek() != '{') {
-            throw mistake(start, "expected name = value, but there is no = after the name");
+            throw syntaxError(start, "expected name = value, but there is no = after the name");
         }
         if (endsValue()) {
             throw noValue(start);
@@ -127,19 +127,19 @@ final class HoconSyntaxCheck {
         value(start, -1);
     }
 
-    private void name() throws Mistake {
+    private void name() throws SyntaxError {
         int start = at;
         if (peek() == ';' || text.startsWith("/*", at) || text.startsWith("--", at) || text.startsWith("<!--", at)) {
-            throw mistake(at, "a comment must start with #");
+            throw syntaxError(at, "a comment must start with #");
         }
         if (peek() == '[') {
-            throw mistake(at, "a section is written as name { … }, not as [name]");
+            throw syntaxError(at, "a section is written as name { … }, not as [name]");
         }
         if (text.startsWith("```", at)) {
-            throw mistake(at, "the ``` of a Markdown code block does not belong in the file; remove this line");
+            throw syntaxError(at, "the ``` of a Markdown code block does not belong in the file; remove this line");
         }
         if (peek() != '"' && !isUnquoted()) {
-            throw mistake(at, "expected the name of an option, but found " + peek());
+            throw syntaxError(at, "expected the name of an option, but found " + peek());
         }
         while (peek() == '"' || isUnquoted()) {
             if (peek() == '"') {
@@ -150,7 +150,7 @@ final class HoconSyntaxCheck {
         }
         String name = text.substring(start, at).strip();
         if (name.startsWith(".") || name.endsWith(".") || (name.contains("..") && !name.contains("\""))) {
-            throw mistake(start, "the name of the option has an extra dot");
+            throw syntaxError(start, "the name of the option has an extra dot");
         }
     }
 
@@ -160,12 +160,12 @@ final class HoconSyntaxCheck {
      * @param option the position of the option's name
      * @param list the position of the [ if the value is an item of a list, and otherwise -1
      */
-    private void value(int option, int list) throws Mistake {
+    private void value(int option, int list) throws SyntaxError {
         int start = at;
         char kind = END; // Only parts of one kind can be concatenated: texts, lists or sections.
         int mixedAt = -1;
         if (++depth > MAX_DEPTH) {
-            throw new Mistake(line(at), "sections and lists are nested too deeply", true);
+            throw new SyntaxError(line(at), "sections and lists are nested too deeply", true);
         }
         while (!endsValue()) {
             int word = at;
@@ -174,10 +174,11 @@ final class HoconSyntaxCheck {
             } else if (text.startsWith("${", at)) {
                 at = text.indexOf('}', at) + 1;
                 if (at == 0 || line(at - 1) != line(word)) {
-                    throw mistake(word, "the ${ is never closed; add the missing }");
+                    throw syntaxError(word, "the ${ is never closed; add the missing }");
                 }
                 if (!SUBSTITUTION.matcher(text.substring(word, at)).matches()) {
-                    throw mistake(word, "${…} must contain the name of an environment variable or of another option");
+                    throw syntaxError(
+                            word, "${…} must contain the name of an environment variable or of another option");
                 }
             } else if (peek() == '{') {
                 section(at++);
@@ -199,7 +200,7 @@ final class HoconSyntaxCheck {
             }
         }
         if (mixedAt >= 0) {
-            throw mistake(
+            throw syntaxError(
                     mixedAt,
                     "the value joins a list or section with other text; put each option on its own line, or enclose "
                             + "the value in double quotes");
@@ -207,7 +208,7 @@ final class HoconSyntaxCheck {
         depth--;
     }
 
-    private Mistake reservedCharacter(int option, int list, int value) {
+    private SyntaxError reservedCharacter(int option, int list, int value) {
         if (TYPOGRAPHIC_QUOTES.indexOf(text.charAt(value)) >= 0 || text.charAt(value) == '\'') {
             return wrongQuote(value);
         }
@@ -215,7 +216,7 @@ final class HoconSyntaxCheck {
         if (assignment && line(value) > line(option)) {
             return list < 0 ? noValue(option) : unclosedList(list);
         }
-        return mistake(
+        return syntaxError(
                 at,
                 "the value contains " + peek() + ", so it must be enclosed in double quotes"
                         + (peek() == '=' ? "; if these are two options, put each on its own line" : ""));
@@ -225,7 +226,7 @@ final class HoconSyntaxCheck {
      * Rejects an unquoted value that HOCON would silently misread: one that a comment marker cuts off, or one that ends
      * with a semicolon, which would become part of the value.
      */
-    private void checkUnquoted(int start) throws Mistake {
+    private void checkUnquoted(int start) throws SyntaxError {
         String word = text.substring(start, at);
         int after = at + (peek() == '#' ? 1 : 2);
         if (startsComment()
@@ -233,25 +234,25 @@ final class HoconSyntaxCheck {
                 && after < text.length()
                 && !isBlank(text.charAt(after))
                 && !NUMBER_OR_FLAG.matcher(word).matches()) {
-            throw new Mistake(
+            throw new SyntaxError(
                     line(at),
                     text.substring(at, after) + " starts a comment and would cut the value off; enclose the value in "
                             + "double quotes, or put a space before the comment",
                     true);
         }
         if (endsValue() && word.strip().endsWith(";")) {
-            throw new Mistake(
+            throw new SyntaxError(
                     line(at), "the line ends with a semicolon, which would be part of the value; remove it", true);
         }
     }
 
-    private void list(int option, int open) throws Mistake {
+    private void list(int option, int open) throws SyntaxError {
         for (skipLines(); peek() != ']'; skipLines()) {
             if (peek() == END || peek() == '}') {
                 throw unclosedList(open);
             }
             if (peek() == ',') {
-                throw mistake(at, "the list has an extra comma");
+                throw syntaxError(at, "the list has an extra comma");
             }
             value(option, open);
             skipLines();
@@ -260,12 +261,12 @@ final class HoconSyntaxCheck {
         at++;
     }
 
-    private void quoted() throws Mistake {
+    private void quoted() throws SyntaxError {
         int start = at;
         if (text.startsWith("\"\"\"", at)) {
             at = text.indexOf("\"\"\"", start + 3);
             if (at < 0) {
-                throw mistake(start, "the \"\"\" is never closed; add \"\"\" at the end of the text");
+                throw syntaxError(start, "the \"\"\" is never closed; add \"\"\" at the end of the text");
             }
             while (peek() == '"') {
                 at++;
@@ -279,14 +280,14 @@ final class HoconSyntaxCheck {
                         throw wrongQuote(i);
                     }
                 }
-                throw mistake(start, "a quotation mark is never closed; add the missing \"");
+                throw syntaxError(start, "a quotation mark is never closed; add the missing \"");
             }
             if (peek() == '\\'
                     && !ESCAPE.matcher(text).region(at, text.length()).lookingAt()) {
-                throw mistake(at, "a backslash within quotes must be written twice, as \\\\");
+                throw syntaxError(at, "a backslash within quotes must be written twice, as \\\\");
             }
             if (peek() < ' ') {
-                throw mistake(at, "there is a tab or another control character within quotes; remove it");
+                throw syntaxError(at, "there is a tab or another control character within quotes; remove it");
             }
         }
         at++;
@@ -337,23 +338,23 @@ final class HoconSyntaxCheck {
                         .count();
     }
 
-    private Mistake noValue(int option) {
-        return mistake(option, "the option has no value; give one, or remove the line to use the default");
+    private SyntaxError noValue(int option) {
+        return syntaxError(option, "the option has no value; give one, or remove the line to use the default");
     }
 
-    private Mistake unclosedList(int open) {
-        return mistake(open, "the [ is never closed; add the missing ]");
+    private SyntaxError unclosedList(int open) {
+        return syntaxError(open, "the [ is never closed; add the missing ]");
     }
 
-    private Mistake wrongQuote(int position) {
+    private SyntaxError wrongQuote(int position) {
         char quote = text.charAt(position);
-        return mistake(
+        return syntaxError(
                 position,
                 "the value has a " + (quote == '\'' ? "single" : "typographic") + " quotation mark (" + quote
                         + "), expected \"");
     }
 
-    private Mistake mistake(int position, String description) {
-        return new Mistake(line(position), description, false);
+    private SyntaxError syntaxError(int position, String description) {
+        return new SyntaxError(line(position), description, false);
     }
 }

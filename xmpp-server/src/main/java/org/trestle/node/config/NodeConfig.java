@@ -115,8 +115,8 @@ public record NodeConfig(
         String text = options.textOrNull("trestle.domain");
         try {
             return text == null ? null : DomainName.of(text);
-        } catch (IllegalArgumentException wrong) {
-            throw options.invalid("trestle.domain", "a domain, such as example.com" + wrong.getMessage());
+        } catch (IllegalArgumentException failure) {
+            throw options.invalid("trestle.domain", "a domain, such as example.com" + failure.getMessage());
         }
     }
 

@@ -69,12 +69,12 @@ public final class Options {
             String name = path.isEmpty() ? entry.getKey() : path + "." + entry.getKey();
             ConfigValue expected = known.get(entry.getKey());
             if (expected == null) {
-                List<String> near = SpellingSuggestions.similar(entry.getKey(), known.keySet());
-                String hint = near.isEmpty()
+                List<String> suggestions = SpellingSuggestions.similar(entry.getKey(), known.keySet());
+                String hint = suggestions.isEmpty()
                         ? "the options in this section are: "
                                 + String.join(
                                         ", ", known.keySet().stream().sorted().toList())
-                        : "did you mean " + SpellingSuggestions.alternatives(near) + "?";
+                        : "did you mean " + SpellingSuggestions.alternatives(suggestions) + "?";
                 throw new ConfigurationException(
                         where(entry.getValue().origin()) + "there is no option " + name + "; " + hint);
             }

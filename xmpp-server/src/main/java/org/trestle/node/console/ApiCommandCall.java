@@ -110,11 +110,11 @@ public final class ApiCommandCall {
 
     private void rejectUnknownFields() throws ConsoleException {
         for (String unknown : remaining.keySet()) {
-            List<String> near = SpellingSuggestions.similar(unknown, fields());
+            List<String> suggestions = SpellingSuggestions.similar(unknown, fields());
             throw new ConsoleException("unknown field \"" + unknown + "\"; "
-                    + (near.isEmpty()
+                    + (suggestions.isEmpty()
                             ? describeFields()
-                            : "did you mean " + SpellingSuggestions.alternatives(near) + "?"));
+                            : "did you mean " + SpellingSuggestions.alternatives(suggestions) + "?"));
         }
     }
 

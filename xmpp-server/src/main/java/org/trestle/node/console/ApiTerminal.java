@@ -60,8 +60,8 @@ final class ApiTerminal implements Terminal {
     private static byte[] decoded(String field, String base64) throws ConsoleException {
         try {
             return Base64.getDecoder().decode(base64);
-        } catch (IllegalArgumentException wrong) {
-            throw new ConsoleException("the file in the field \"" + field + "\" is not valid base64", wrong);
+        } catch (IllegalArgumentException failure) {
+            throw new ConsoleException("the file in the field \"" + field + "\" is not valid base64", failure);
         }
     }
 

@@ -31,7 +31,7 @@ public final class CommandDispatcher implements Console {
             .withText(HelpPage::text);
 
     private final List<ConsoleCommand<?>> commands;
-    private final CommandMatcher words;
+    private final CommandMatcher matcher;
     private final SuggestedCommands suggestedCommands;
 
     /** The result of the help command. */
@@ -39,8 +39,8 @@ public final class CommandDispatcher implements Console {
 
     public CommandDispatcher(List<ConsoleCommand<?>> commands) {
         this.commands = List.copyOf(commands);
-        this.words = new CommandMatcher(commands);
-        this.suggestedCommands = new SuggestedCommands(words);
+        this.matcher = new CommandMatcher(commands);
+        this.suggestedCommands = new SuggestedCommands(matcher);
     }
 
     public List<ConsoleCommand<?>> commands() {
@@ -107,11 +107,11 @@ public final class CommandDispatcher implements Console {
             typed.remove("help");
         }
         if (user.mayAbbreviate()) {
-            typed = words.expandAbbreviations(typed);
+            typed = matcher.expandAbbreviations(typed);
         }
         ConsoleCommand<?> command = find(typed);
         if (command == null) {
-            typed = words.normalizeCase(typed);
+            typed = matcher.normalizeCase(typed);
             command = find(typed);
         }
         if (help) {
@@ -121,7 +121,7 @@ public final class CommandDispatcher implements Console {
                     user.mayAbbreviate() ? "--json and --help" : "--json, --help and --node DIR");
         }
         if (command == null) {
-            throw words.unknown(typed);
+            throw matcher.unknown(typed);
         }
         Request request = request(command, typed.subList(command.path().size(), typed.size()), terminal, json);
         if (!user.permission()
@@ -136,15 +136,15 @@ public final class CommandDispatcher implements Console {
 
     /** Returns the command that these words begin with, or null. */
     public @Nullable ConsoleCommand<?> find(List<String> typed) {
-        return words.find(typed);
+        return matcher.find(typed);
     }
 
-    private static Request request(ConsoleCommand<?> command, List<String> words, Terminal terminal, boolean json)
+    private static Request request(ConsoleCommand<?> command, List<String> matcher, Terminal terminal, boolean json)
             throws ConsoleException {
         List<String> arguments = new ArrayList<>();
         Map<String, String> options = new HashMap<>();
-        for (int i = 0; i < words.size(); i++) {
-            String word = words.get(i);
+        for (int i = 0; i < matcher.size(); i++) {
+            String word = matcher.get(i);
             if (!word.startsWith("--")) {
                 arguments.add(command.usage().normalize(arguments.size(), word));
                 continue;
@@ -160,10 +160,10 @@ public final class CommandDispatcher implements Console {
             } else if (equals >= 0) {
                 options.put(option, word.substring(equals + 1));
             } else if (command.usage().hasOptionalValue(option)
-                    && (i + 1 == words.size() || words.get(i + 1).startsWith("--"))) {
+                    && (i + 1 == matcher.size() || matcher.get(i + 1).startsWith("--"))) {
                 options.put(option, "");
-            } else if (++i < words.size()) {
-                options.put(option, words.get(i));
+            } else if (++i < matcher.size()) {
+                options.put(option, matcher.get(i));
             } else {
                 throw new ConsoleException(option + " needs a value; usage: " + command.line());
             }
@@ -185,11 +185,11 @@ public final class CommandDispatcher implements Console {
                 command.usage().options().stream().map(Usage.Parameter::name).toList());
         known.add(JSON);
         known.add(HELP);
-        List<String> near = SpellingSuggestions.similar(option, known);
+        List<String> suggestions = SpellingSuggestions.similar(option, known);
         return new ConsoleException("unknown option " + option + "; "
-                + (near.isEmpty()
+                + (suggestions.isEmpty()
                         ? "usage: " + command.line()
-                        : "did you mean " + SpellingSuggestions.alternatives(near) + "?"));
+                        : "did you mean " + SpellingSuggestions.alternatives(suggestions) + "?"));
     }
 
     /**
@@ -199,11 +199,11 @@ public final class CommandDispatcher implements Console {
      */
     private CommandResult<?> help(@Nullable ConsoleCommand<?> command, List<String> typed, String options)
             throws ConsoleException {
-        List<ConsoleCommand<?>> shown = words.under(typed);
+        List<ConsoleCommand<?>> shown = matcher.under(typed);
         if (shown.isEmpty()) {
             ConsoleCommand<?> found = find(typed);
             if (found == null) {
-                throw words.unknown(typed);
+                throw matcher.unknown(typed);
             }
             shown = List.of(found);
         }

@@ -105,16 +105,16 @@ public final class CommandMatcher {
                     "\"" + before + "\" needs a subcommand: " + SpellingSuggestions.alternatives(known));
         }
         String word = typed.get(depth);
-        List<String> near = before.isEmpty() ? withFirstWordOmitted(word) : List.of();
-        if (near.isEmpty()) {
-            near = SpellingSuggestions.similar(word, known);
+        List<String> suggestions = before.isEmpty() ? withFirstWordOmitted(word) : List.of();
+        if (suggestions.isEmpty()) {
+            suggestions = SpellingSuggestions.similar(word, known);
         }
         String prefix = before.isEmpty() ? "" : before + " ";
         return new ConsoleException("unknown command \"" + prefix + word + "\"; "
-                + (near.isEmpty()
+                + (suggestions.isEmpty()
                         ? "available: " + String.join(", ", known)
                         : "did you mean "
-                                + SpellingSuggestions.alternatives(near.stream()
+                                + SpellingSuggestions.alternatives(suggestions.stream()
                                         .map(match -> "\"" + prefix + match + "\"")
                                         .toList())
                                 + "?"));

@@ -45,12 +45,12 @@ public final class PageOptions {
         return constants[index];
     }
 
-    /** Parses a whole number within the given bounds. {@code what} names it in the error message. */
-    public static int number(String what, String text, int min, int max) throws ConsoleException {
+    /** Parses a whole number within the given bounds. {@code subject} names it in the error message. */
+    public static int number(String subject, String text, int min, int max) throws ConsoleException {
         long number = text.matches("[0-9]{1,10}") ? Long.parseLong(text) : -1;
         if (number < min || number > max) {
             throw new ConsoleException(
-                    what + " must be a number from " + min + " to " + max + ", not \"" + text + "\"");
+                    subject + " must be a number from " + min + " to " + max + ", not \"" + text + "\"");
         }
         return (int) number;
     }

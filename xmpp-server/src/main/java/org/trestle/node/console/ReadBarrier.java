@@ -28,7 +28,7 @@ public final class ReadBarrier {
         }
         try {
             Await.done(cluster.tables().barrier(), TIMEOUT);
-        } catch (ConsoleException late) {
+        } catch (ConsoleException failure) {
             request.progress("this node could not reach the other nodes in time: showing its last known state");
         }
     }

@@ -51,7 +51,7 @@ public record Request(List<String> arguments, Map<String, String> options, Termi
         try {
             terminal.err(step + "\n");
             return true;
-        } catch (IOException gone) {
+        } catch (IOException failure) {
             return false;
         }
     }

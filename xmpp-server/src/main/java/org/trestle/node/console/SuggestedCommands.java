@@ -22,10 +22,10 @@ final class SuggestedCommands {
      */
     private static final Pattern SINGLE_WORD = Pattern.compile("(?<=\")(?!xmpp)[a-z]+(?=\" (shows|lists|reports))");
 
-    private final CommandMatcher words;
+    private final CommandMatcher matcher;
 
-    SuggestedCommands(CommandMatcher words) {
-        this.words = words;
+    SuggestedCommands(CommandMatcher matcher) {
+        this.matcher = matcher;
     }
 
     /**
@@ -39,11 +39,11 @@ final class SuggestedCommands {
         String qualified = SINGLE_WORD
                 .matcher(text)
                 .replaceAll(found ->
-                        (hasAll || words.find(List.of(found.group())) == null ? "" : "trestle ") + found.group());
+                        (hasAll || matcher.find(List.of(found.group())) == null ? "" : "trestle ") + found.group());
         return SUGGESTED.matcher(qualified).replaceAll(found -> {
             String family = found.group(1);
             boolean isProgram = family.equals("xmpp") || (hasAll && !WITHOUT_PROGRAM.contains(family));
-            boolean isCommand = !words.under(List.of(family, found.group(2))).isEmpty();
+            boolean isCommand = !matcher.under(List.of(family, found.group(2))).isEmpty();
             return Matcher.quoteReplacement((isCommand && !isProgram ? "trestle " : "") + found.group());
         });
     }

@@ -69,9 +69,9 @@ public final class ClusterTopologySource {
     }
 
     /** Returns the addresses of each node. Blocks while names are resolved. */
-    static Map<String, Set<InetAddress>> addresses(ClusterTopology site, DnsResolver resolver) {
+    static Map<String, Set<InetAddress>> addresses(ClusterTopology topology, DnsResolver resolver) {
         Map<String, Set<InetAddress>> addresses = new LinkedHashMap<>();
-        for (Node node : site.nodes()) {
+        for (Node node : topology.nodes()) {
             Set<InetAddress> own = addresses.computeIfAbsent(node.name(), name -> new HashSet<>());
             Relay relay = node.relay();
             for (String host :
@@ -89,7 +89,7 @@ public final class ClusterTopologySource {
     private static List<InetAddress> known(DnsResolver resolver, String host) {
         try {
             return List.of(resolver.addresses(host));
-        } catch (UnknownHostException nowhere) {
+        } catch (UnknownHostException failure) {
             return List.of();
         }
     }

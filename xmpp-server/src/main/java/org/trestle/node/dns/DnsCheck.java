@@ -33,9 +33,9 @@ public final class DnsCheck {
             "there is no domain whose records could be checked",
             "run \"xmpp domain <domain-name>\"");
 
-    private final ClusterTopologySource sites;
+    private final ClusterTopologySource topologySource;
     private final DnsResolver resolver;
-    private final ClusterQuery everyone;
+    private final ClusterQuery clusterQuery;
     private final Executor executor;
 
     /**
@@ -66,14 +66,15 @@ public final class DnsCheck {
     }
 
     /** @param executor runs the blocking lookups */
-    public DnsCheck(ClusterTopologySource sites, DnsResolver resolver, ClusterQuery everyone, Executor executor) {
-        this.sites = sites;
+    public DnsCheck(
+            ClusterTopologySource topologySource, DnsResolver resolver, ClusterQuery clusterQuery, Executor executor) {
+        this.topologySource = topologySource;
         this.resolver = resolver;
-        this.everyone = everyone;
+        this.clusterQuery = clusterQuery;
         this.executor = executor;
-        everyone.register(
+        clusterQuery.register(
                 SUBJECT,
-                question -> checkLocally()
+                request -> checkLocally()
                         .thenApply(found -> found.stream().map(DnsCheck::row).toList())
                         .whenComplete((rows, failed) -> {
                             if (failed != null) {
@@ -85,24 +86,26 @@ public final class DnsCheck {
     /** Checks the records through this node's resolvers. */
     public CompletionStage<List<Finding>> checkLocally() {
         try {
-            return CompletableFuture.supplyAsync(sites::now, executor)
-                    .thenCompose(
-                            site -> site == null ? CompletableFuture.completedFuture(List.of(NO_DOMAIN)) : found(site));
+            return CompletableFuture.supplyAsync(topologySource::now, executor)
+                    .thenCompose(topology ->
+                            topology == null ? CompletableFuture.completedFuture(List.of(NO_DOMAIN)) : found(topology));
         } catch (RejectedExecutionException busy) {
             return CompletableFuture.failedFuture(busy);
         }
     }
 
-    private CompletionStage<List<Finding>> found(ClusterTopology site) {
-        return DnsSurvey.of(resolver, ExpectedRecords.services(site))
+    private CompletionStage<List<Finding>> found(ClusterTopology topology) {
+        return DnsSurvey.of(resolver, ExpectedRecords.services(topology))
                 .thenApplyAsync(
                         survey -> DnsLinter.findings(
-                                survey, ExpectedRecords.lines(site), ClusterTopologySource.addresses(site, resolver)),
+                                survey,
+                                ExpectedRecords.lines(topology),
+                                ClusterTopologySource.addresses(topology, resolver)),
                         executor);
     }
 
     CompletionStage<Report> checkAllNodes() {
-        return everyone.query(SUBJECT).thenApply(answers -> {
+        return clusterQuery.query(SUBJECT).thenApply(answers -> {
             Map<Finding, List<String>> seen = new LinkedHashMap<>();
             answers.rows()
                     .forEach((node, rows) -> rows.stream()

@@ -47,12 +47,12 @@ public final class DnsCommands implements Capability {
     /**
      * The DNS settings of this node, for display.
      *
-     * @param machine the host's resolvers, which are used where no forward zone applies
+     * @param systemResolvers the host's resolvers, which are used where no forward zone applies
      */
-    private record DnsSettings(DnsState state, List<String> machine) {}
+    private record DnsSettings(DnsState state, List<String> systemResolvers) {}
 
     private static final Fields<DnsSettings> SETTINGS = Fields.<DnsSettings>of()
-            .with("Resolvers of this host", "resolvers", Schema.list(Schema.TEXT), DnsSettings::machine)
+            .with("Resolvers of this host", "resolvers", Schema.list(Schema.TEXT), DnsSettings::systemResolvers)
             .with(
                     "Forward zones",
                     "forwardZones",
@@ -116,7 +116,7 @@ public final class DnsCommands implements Capability {
     public record Dependencies(
             NodeStateManager changes,
             DnsResolver resolver,
-            ClusterTopologySource sites,
+            ClusterTopologySource topologySource,
             DnsCheck check,
             BooleanSupplier connected) {}
 
@@ -219,24 +219,25 @@ public final class DnsCommands implements Capability {
                         .toList());
     }
 
-    private ClusterTopology site() throws ConsoleException {
-        ClusterTopology site = dependencies.sites().now();
-        if (site == null) {
+    private ClusterTopology topology() throws ConsoleException {
+        ClusterTopology topology = dependencies.topologySource().now();
+        if (topology == null) {
             throw new ConsoleException(
                     ErrorCategory.CONFLICT, "there is no domain yet; type \"xmpp domain <domain-name>\"");
         }
-        return site;
+        return topology;
     }
 
     private Expected expected(boolean publicZone) throws ConsoleException {
-        ClusterTopology site = site();
-        String domain = site.domains().get(0);
-        String browsers = site.webPort() == 0
+        ClusterTopology topology = topology();
+        String domain = topology.domains().get(0);
+        String browsers = topology.webPort() == 0
                 ? "browsers cannot discover this server, because HTTPS is disabled (trestle.listen.web)"
                 : "browsers request https://" + domain
                         + "/.well-known/host-meta: configure the web server there to forward it to port "
-                        + site.webPort() + " of the nodes";
-        return new Expected(publicZone ? ExpectedRecords.publicLines(site) : ExpectedRecords.lines(site), browsers);
+                        + topology.webPort() + " of the nodes";
+        return new Expected(
+                publicZone ? ExpectedRecords.publicLines(topology) : ExpectedRecords.lines(topology), browsers);
     }
 
     private static String text(Report report) {
@@ -275,10 +276,10 @@ public final class DnsCommands implements Capability {
     private static Name named(String text) throws ConsoleException {
         try {
             return Name.fromString(text.endsWith(".") ? text : text + ".");
-        } catch (TextParseException wrong) {
+        } catch (TextParseException failure) {
             throw new ConsoleException(
-                    "\"" + text + "\" is not a valid DNS name, such as xmpp1.example.com: " + wrong.getMessage(),
-                    wrong);
+                    "\"" + text + "\" is not a valid DNS name, such as xmpp1.example.com: " + failure.getMessage(),
+                    failure);
         }
     }
 
@@ -302,39 +303,40 @@ public final class DnsCommands implements Capability {
     }
 
     private List<Record> found(Name name, int type, CompletionStage<List<Record>> answer) throws ConsoleException {
-        String asked = dependencies.resolver().servers(name).stream()
+        String queriedServers = dependencies.resolver().servers(name).stream()
                 .map(ResolverAddress::format)
                 .collect(Collectors.joining(", "));
-        String what = DnsReply.describe(name) + " has no " + Type.string(type) + " record";
+        String subject = DnsReply.describe(name) + " has no " + Type.string(type) + " record";
         try {
             List<Record> found = answer.toCompletableFuture().get(DnsCheck.TIMEOUT.toSeconds(), TimeUnit.SECONDS);
             if (!found.isEmpty()) {
                 return found;
             }
-            throw new ConsoleException(ErrorCategory.MISSING, what + ", according to " + asked);
-        } catch (ExecutionException nothing) {
-            if (nothing.getCause() instanceof NoSuchDomainException) {
+            throw new ConsoleException(ErrorCategory.MISSING, subject + ", according to " + queriedServers);
+        } catch (ExecutionException exception) {
+            if (exception.getCause() instanceof NoSuchDomainException) {
                 throw new ConsoleException(
                         ErrorCategory.MISSING,
-                        "there is no name " + DnsReply.describe(name) + " (NXDOMAIN), according to " + asked,
-                        nothing);
+                        "there is no name " + DnsReply.describe(name) + " (NXDOMAIN), according to " + queriedServers,
+                        exception);
             }
-            if (nothing.getCause() instanceof NoSuchRRSetException) {
-                throw new ConsoleException(ErrorCategory.MISSING, what + ", according to " + asked, nothing);
+            if (exception.getCause() instanceof NoSuchRRSetException) {
+                throw new ConsoleException(
+                        ErrorCategory.MISSING, subject + ", according to " + queriedServers, exception);
             }
-            throw unanswered(name, asked, nothing);
-        } catch (TimeoutException silence) {
-            throw unanswered(name, asked, silence);
+            throw unanswered(name, queriedServers, exception);
+        } catch (TimeoutException error) {
+            throw unanswered(name, queriedServers, error);
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
             throw new ConsoleException(ErrorCategory.BUSY, "this node is stopping", stopping);
         }
     }
 
-    private static ConsoleException unanswered(Name name, String asked, Exception cause) {
+    private static ConsoleException unanswered(Name name, String queriedServers, Exception cause) {
         return new ConsoleException(
                 ErrorCategory.BUSY,
-                "cannot resolve " + DnsReply.describe(name) + ": no usable answer from " + asked
+                "cannot resolve " + DnsReply.describe(name) + ": no usable answer from " + queriedServers
                         + "; \"dns\" shows the configured resolvers",
                 cause);
     }
@@ -348,12 +350,12 @@ public final class DnsCommands implements Capability {
         }
         String domain = name.toString().toLowerCase(Locale.ROOT);
         InetSocketAddress server = ResolverAddress.of(request.argument(1));
-        String asked = ResolverAddress.format(server);
+        String queriedServers = ResolverAddress.format(server);
         Zone zone = dependencies.changes().current().dns().zones().stream()
                 .filter(each ->
-                        each.domain().equalsIgnoreCase(domain) && each.server().equals(asked))
+                        each.domain().equalsIgnoreCase(domain) && each.server().equals(queriedServers))
                 .findFirst()
-                .orElse(new Zone(domain, asked));
+                .orElse(new Zone(domain, queriedServers));
         change(
                 add,
                 dependencies.changes().current().dns().zones().contains(zone),
@@ -382,10 +384,10 @@ public final class DnsCommands implements Capability {
                 add ? "added the local record " + line : "removed the local record " + String.join(", ", same));
     }
 
-    private void change(boolean add, boolean exists, String what, java.util.function.UnaryOperator<DnsState> change)
+    private void change(boolean add, boolean exists, String subject, java.util.function.UnaryOperator<DnsState> change)
             throws ConsoleException {
         if (!add && !exists) {
-            throw new ConsoleException(ErrorCategory.MISSING, "there is no such " + what + "; \"dns\" shows them");
+            throw new ConsoleException(ErrorCategory.MISSING, "there is no such " + subject + "; \"dns\" shows them");
         }
         dependencies
                 .changes()

@@ -71,7 +71,7 @@ final class DnsLinter {
         List<List<DnsReply>> answering = servers.stream()
                 .filter(tries -> tries.stream().anyMatch(DnsReply::answered))
                 .toList();
-        List<List<DnsReply>> knowing = answering.stream()
+        List<List<DnsReply>> withAnswer = answering.stream()
                 .filter(tries -> !DnsSurvey.records(tries).isEmpty())
                 .toList();
         if (answering.isEmpty()) {
@@ -80,18 +80,18 @@ final class DnsLinter {
             }
             return;
         }
-        if (knowing.isEmpty()) {
+        if (withAnswer.isEmpty()) {
             missing(wanted, answering);
             return;
         }
         disagreement(wanted, answering);
         Map<String, SRVRecord> all = new LinkedHashMap<>();
-        knowing.forEach(tries -> DnsSurvey.records(tries).forEach(record -> all.putIfAbsent(key(record), record)));
+        withAnswer.forEach(tries -> DnsSurvey.records(tries).forEach(record -> all.putIfAbsent(key(record), record)));
         faultyHosts.clear();
         boolean allWrong = all.values().stream().noneMatch(record -> isCorrect(wanted, record));
         all.values().forEach(record -> record(wanted, record, allWrong));
         unlistedNodes(wanted, all.values());
-        long ttl = knowing.stream()
+        long ttl = withAnswer.stream()
                 .flatMap(List::stream)
                 .mapToLong(DnsReply::seconds)
                 .max()

@@ -45,25 +45,25 @@ public final class DnsResolver {
     private static final int MAX_CACHE_SECONDS = 60;
 
     private final Supplier<DnsState> state;
-    private final Supplier<List<InetSocketAddress>> machine;
+    private final Supplier<List<InetSocketAddress>> hostResolvers;
     private final Function<InetSocketAddress, org.xbill.DNS.Resolver> clientFactory;
     private final Cache cache = new Cache(DClass.IN);
 
     /**
      * @param state supplies the current DNS settings
-     * @param machine supplies the host's resolvers; see {@link #readSystemResolvers}
+     * @param hostResolvers supplies the host's resolvers; see {@link #readSystemResolvers}
      */
-    public DnsResolver(Supplier<DnsState> state, Supplier<List<InetSocketAddress>> machine) {
-        this(state, machine, DnsResolver::over);
+    public DnsResolver(Supplier<DnsState> state, Supplier<List<InetSocketAddress>> hostResolvers) {
+        this(state, hostResolvers, DnsResolver::over);
     }
 
     /** @param clientFactory creates the client that queries a server */
     DnsResolver(
             Supplier<DnsState> state,
-            Supplier<List<InetSocketAddress>> machine,
+            Supplier<List<InetSocketAddress>> hostResolvers,
             Function<InetSocketAddress, org.xbill.DNS.Resolver> clientFactory) {
         this.state = state;
-        this.machine = machine;
+        this.hostResolvers = hostResolvers;
         this.clientFactory = clientFactory;
         cache.setMaxCache(MAX_CACHE_SECONDS);
         cache.setMaxNCache(MAX_CACHE_SECONDS);
@@ -101,7 +101,7 @@ public final class DnsResolver {
     }
 
     List<InetSocketAddress> systemResolvers() {
-        return machine.get();
+        return hostResolvers.get();
     }
 
     /** Returns the servers to query for this name. */
@@ -112,7 +112,7 @@ public final class DnsResolver {
                         (DnsState.Zone zone) -> -DnsReply.name(zone.domain()).labels()))
                 .toList();
         if (around.isEmpty()) {
-            return machine.get();
+            return hostResolvers.get();
         }
         List<InetSocketAddress> servers = new ArrayList<>();
         for (DnsState.Zone zone : around) {
@@ -137,10 +137,10 @@ public final class DnsResolver {
 
     /** Queries one server and bypasses the cache. The stage never fails; a timeout also produces a reply. */
     CompletionStage<DnsReply> query(InetSocketAddress server, Name name, int type) {
-        Message question = Message.newQuery(Record.newRecord(name, type, DClass.IN));
+        Message queryMessage = Message.newQuery(Record.newRecord(name, type, DClass.IN));
         return clientFactory
                 .apply(server)
-                .sendAsync(question)
+                .sendAsync(queryMessage)
                 .thenApply(answer -> DnsReply.of(server, type, answer))
                 .exceptionally(nothing -> DnsReply.silent(server));
     }

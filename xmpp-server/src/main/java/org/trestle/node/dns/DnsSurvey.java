@@ -27,7 +27,7 @@ record DnsSurvey(Map<SrvService, List<List<DnsReply>>> services, Map<Name, List<
     private static final int QUERIES_PER_RESOLVER = 4;
 
     static CompletionStage<DnsSurvey> of(DnsResolver resolver, List<SrvService> wanted) {
-        Map<SrvService, CompletionStage<List<List<DnsReply>>>> asked = new LinkedHashMap<>();
+        Map<SrvService, CompletionStage<List<List<DnsReply>>>> pendingReplies = new LinkedHashMap<>();
         for (SrvService service : wanted) {
             Name name = DnsReply.name(service.owner());
             List<CompletionStage<List<DnsReply>>> servers = new ArrayList<>();
@@ -38,9 +38,9 @@ record DnsSurvey(Map<SrvService, List<List<DnsReply>>> services, Map<Name, List<
                 }
                 servers.add(all(tries));
             }
-            asked.put(service, all(servers));
+            pendingReplies.put(service, all(servers));
         }
-        return all(asked)
+        return all(pendingReplies)
                 .thenCompose(
                         services -> all(hosts(resolver, services)).thenApply(hosts -> new DnsSurvey(services, hosts)));
     }
@@ -53,16 +53,16 @@ record DnsSurvey(Map<SrvService, List<List<DnsReply>>> services, Map<Name, List<
                         servers.forEach(tries -> records(tries).forEach(record -> targets.add(record.getTarget()))));
         targets.remove(Name.root); // The SRV target "." means that the service is not available.
         services.keySet().forEach(wanted -> targets.add(DnsReply.name(wanted.domain())));
-        Map<Name, CompletionStage<List<DnsReply>>> asked = new LinkedHashMap<>();
+        Map<Name, CompletionStage<List<DnsReply>>> pendingReplies = new LinkedHashMap<>();
         for (Name target : targets) {
             List<CompletionStage<DnsReply>> replies = new ArrayList<>();
             for (InetSocketAddress server : resolver.servers(target)) {
                 replies.add(resolver.query(server, target, Type.A));
                 replies.add(resolver.query(server, target, Type.AAAA));
             }
-            asked.put(target, all(replies));
+            pendingReplies.put(target, all(replies));
         }
-        return asked;
+        return pendingReplies;
     }
 
     /** Returns the distinct records from several replies of one resolver. */

@@ -76,27 +76,28 @@ final class ExpectedRecords {
 
     private ExpectedRecords() {}
 
-    static List<ZoneRecord> lines(ClusterTopology site) {
-        ExpectedRecords made = new ExpectedRecords();
-        site.domains().forEach(domain -> made.clients(site, domain));
-        String primary = site.domains().get(0);
-        site.nodes()
-                .forEach(node -> made.service("_xmpp-component._tcp." + primary, site.componentPort(), node, primary));
-        for (Node node : site.nodes()) {
+    static List<ZoneRecord> lines(ClusterTopology topology) {
+        ExpectedRecords created = new ExpectedRecords();
+        topology.domains().forEach(domain -> created.clients(topology, domain));
+        String primary = topology.domains().get(0);
+        topology.nodes()
+                .forEach(node ->
+                        created.service("_xmpp-component._tcp." + primary, topology.componentPort(), node, primary));
+        for (Node node : topology.nodes()) {
             Relay relay = node.relay();
             if (relay != null) {
-                String target = made.target(node, relay.host(), "turn-", primary);
-                made.service("_turn._udp." + primary, 0, relay.port(), target);
-                made.service("_turn._tcp." + primary, 0, relay.port(), target);
+                String target = created.target(node, relay.host(), "turn-", primary);
+                created.service("_turn._udp." + primary, 0, relay.port(), target);
+                created.service("_turn._tcp." + primary, 0, relay.port(), target);
                 if (relay.tlsPort() != 0) {
-                    made.service("_turns._tcp." + primary, 0, relay.tlsPort(), target);
+                    created.service("_turns._tcp." + primary, 0, relay.tlsPort(), target);
                 }
             }
         }
-        Stream<ZoneRecord> addresses = made.hosts.entrySet().stream()
+        Stream<ZoneRecord> addresses = created.hosts.entrySet().stream()
                 .map(host ->
                         new ZoneRecord(host.getValue(), host.getKey().indexOf(':') < 0 ? "A" : "AAAA", host.getKey()));
-        return Stream.concat(made.byOwner.values().stream().flatMap(List::stream), addresses)
+        return Stream.concat(created.byOwner.values().stream().flatMap(List::stream), addresses)
                 .toList();
     }
 
@@ -104,10 +105,10 @@ final class ExpectedRecords {
      * Returns the records of the public zone for nodes behind a 1:1 NAT. The names are those of the internal zone, but
      * they lead to the address that each node's relay advertises. Call bridges are inside, so they need no record.
      */
-    static List<ZoneRecord> publicLines(ClusterTopology site) {
+    static List<ZoneRecord> publicLines(ClusterTopology topology) {
         List<Node> translated = new ArrayList<>();
         List<ZoneRecord> named = new ArrayList<>();
-        for (Node node : site.nodes()) {
+        for (Node node : topology.nodes()) {
             Relay relay = node.relay();
             boolean isNamed = NetUtil.createByteArrayFromIpAddressString(node.host()) == null;
             if (relay != null && isNamed) {
@@ -117,19 +118,23 @@ final class ExpectedRecords {
                     relay == null || isNamed ? node : new Node(node.name(), relay.host(), node.clientPort(), relay));
         }
         ClusterTopology outside = new ClusterTopology(
-                site.domains(), translated, site.componentPort(), site.sharedPort(), site.webPort());
+                topology.domains(), translated, topology.componentPort(), topology.sharedPort(), topology.webPort());
         return Stream.concat(lines(outside).stream(), named.stream())
                 .filter(line -> !line.owner().startsWith("_xmpp-component."))
                 .toList();
     }
 
-    private void clients(ClusterTopology site, String domain) {
-        String primary = site.domains().get(0);
-        site.nodes().forEach(node -> service("_xmpp-client._tcp." + domain, node.clientPort(), node, primary));
-        site.nodes().forEach(node -> service("_xmpps-client._tcp." + domain, node.clientPort(), node, primary));
-        if (site.sharedPort() != 0) {
-            for (Node node : site.nodes()) {
-                service("_xmpps-client._tcp." + domain, 5, site.sharedPort(), target(node, node.host(), "", primary));
+    private void clients(ClusterTopology topology, String domain) {
+        String primary = topology.domains().get(0);
+        topology.nodes().forEach(node -> service("_xmpp-client._tcp." + domain, node.clientPort(), node, primary));
+        topology.nodes().forEach(node -> service("_xmpps-client._tcp." + domain, node.clientPort(), node, primary));
+        if (topology.sharedPort() != 0) {
+            for (Node node : topology.nodes()) {
+                service(
+                        "_xmpps-client._tcp." + domain,
+                        5,
+                        topology.sharedPort(),
+                        target(node, node.host(), "", primary));
             }
         }
     }
@@ -159,21 +164,21 @@ final class ExpectedRecords {
     }
 
     /** Returns the services that clients look up and the ports that their records may name. */
-    static List<SrvService> services(ClusterTopology site) {
+    static List<SrvService> services(ClusterTopology topology) {
         List<SrvService> services = new ArrayList<>();
         Set<Integer> clients =
-                new TreeSet<>(site.nodes().stream().map(Node::clientPort).toList());
-        if (site.sharedPort() != 0) {
-            clients.add(site.sharedPort());
+                new TreeSet<>(topology.nodes().stream().map(Node::clientPort).toList());
+        if (topology.sharedPort() != 0) {
+            clients.add(topology.sharedPort());
         }
-        for (String domain : site.domains()) {
+        for (String domain : topology.domains()) {
             services.add(new SrvService("_xmpp-client._tcp." + domain + ".", ServerFunction.LOGINS, clients, true));
             services.add(new SrvService("_xmpps-client._tcp." + domain + ".", ServerFunction.LOGINS, clients, false));
         }
         services.add(new SrvService(
-                "_xmpp-component._tcp." + site.domains().get(0) + ".",
+                "_xmpp-component._tcp." + topology.domains().get(0) + ".",
                 ServerFunction.BRIDGES,
-                Set.of(site.componentPort()),
+                Set.of(topology.componentPort()),
                 true));
         return services;
     }

@@ -18,10 +18,10 @@ final class ResolverAddress {
     private ResolverAddress() {}
 
     static InetSocketAddress of(String text) throws ConsoleException {
-        Matcher parts = WITH_PORT.matcher(text);
-        boolean hasPort = parts.matches();
-        String host = !hasPort ? text : parts.group(1) == null ? parts.group(2) : parts.group(1);
-        int port = hasPort ? Integer.parseInt(parts.group(3)) : DEFAULT_PORT;
+        Matcher matcher = WITH_PORT.matcher(text);
+        boolean hasPort = matcher.matches();
+        String host = !hasPort ? text : matcher.group(1) == null ? matcher.group(2) : matcher.group(1);
+        int port = hasPort ? Integer.parseInt(matcher.group(3)) : DEFAULT_PORT;
         InetAddress address = NetUtil.createInetAddressFromIpAddressString(host);
         if (address == null || port == 0 || port > MAX_PORT) {
             throw new ConsoleException(

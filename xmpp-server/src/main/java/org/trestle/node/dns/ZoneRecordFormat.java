@@ -25,11 +25,11 @@ final class ZoneRecordFormat {
             if (record != null) {
                 return record;
             }
-        } catch (IOException wrong) {
+        } catch (IOException failure) {
             throw new ConsoleException(
                     "\"" + text + "\" is not a valid DNS record: "
-                            + String.valueOf(wrong.getMessage()).replaceFirst("^.*?:\\d+: ", "") + example,
-                    wrong);
+                            + String.valueOf(failure.getMessage()).replaceFirst("^.*?:\\d+: ", "") + example,
+                    failure);
         }
         throw new ConsoleException("there is no record in \"" + text + "\"" + example);
     }

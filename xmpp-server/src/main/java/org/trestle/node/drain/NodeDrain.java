@@ -127,13 +127,13 @@ public final class NodeDrain {
             }
             log.warn("cannot notify the other nodes that this node is draining: {}", failure.getMessage());
         }
-        boolean already = on;
+        boolean wasDraining = on;
         on = true;
         log.info("this node is draining");
         transferLeadership();
         dependencies.turn().setRedirecting(true);
         Await.withoutTimeout(targets.refresh());
-        if (!already) {
+        if (!wasDraining) {
             dependencies.xmpp().evacuate(targets);
             scheduleRefresh();
         }

@@ -52,7 +52,7 @@ public final class JitsiCommands implements Capability {
     private record ServiceAccount(String jid, @Nullable String password) {}
 
     private record EnableResult(
-            JitsiInstallation setup,
+            JitsiInstallation installation,
             List<ServiceAccount> serviceAccounts,
             @Nullable String guests) {}
 
@@ -61,9 +61,9 @@ public final class JitsiCommands implements Capability {
             .optional("password", Schema.TEXT, ServiceAccount::password);
 
     private static final Fields<EnableResult> ENABLED = Fields.<EnableResult>of()
-            .with("domain", Schema.TEXT, enabled -> enabled.setup().domain())
-            .with("rooms", Schema.TEXT, enabled -> enabled.setup().rooms())
-            .with("bridges", Schema.TEXT, enabled -> enabled.setup().brewery())
+            .with("domain", Schema.TEXT, enabled -> enabled.installation().domain())
+            .with("rooms", Schema.TEXT, enabled -> enabled.installation().rooms())
+            .with("bridges", Schema.TEXT, enabled -> enabled.installation().brewery())
             .optional("guests", Schema.TEXT, EnableResult::guests)
             .with("accounts", Schema.list(SERVICE_ACCOUNT), EnableResult::serviceAccounts)
             .withText(JitsiCommands::format);
@@ -132,51 +132,57 @@ public final class JitsiCommands implements Capability {
 
     private EnableResult enable(Request request) throws ConsoleException {
         String domain = DomainCommands.hostName(request.argument(0));
-        JitsiInstallation setup = JitsiInstallation.of(domain, request.has(DOCKER));
+        JitsiInstallation installation = JitsiInstallation.of(domain, request.has(DOCKER));
         JitsiInstallation before = JitsiInstallations.of(cluster.tables(), domain);
-        if (before != null && !before.equals(setup)) {
+        if (before != null && !before.equals(installation)) {
             throw new ConsoleException(
                     ErrorCategory.CONFLICT,
                     "Jitsi Meet is already set up for " + domain + " with its rooms at " + before.rooms()
-                            + "; run \"xmpp jitsi disable " + domain + "\" first to move them to " + setup.rooms());
+                            + "; run \"xmpp jitsi disable " + domain + "\" first to move them to "
+                            + installation.rooms());
         }
-        for (String each :
-                List.of(domain, setup.serviceAccountDomain(), setup.alias(), setup.rooms(), setup.breweries())) {
+        for (String each : List.of(
+                domain,
+                installation.serviceAccountDomain(),
+                installation.alias(),
+                installation.rooms(),
+                installation.breweries())) {
             DomainCommands.checkNotCallBridgeAddress(callBridges, settings, each);
         }
         Change.Builder change = Change.of();
         // Once passwords are required, repeating the command without --passwords keeps that setting. The main domain
         // must not be opened to anonymous users by accident, because Jicofo trusts every user of that domain.
-        boolean passwords = request.has(PASSWORDS) || (before != null && settings.anonymous(setup.guests()));
-        List<String> logins = new ArrayList<>(List.of(domain, setup.serviceAccountDomain()));
+        boolean passwords = request.has(PASSWORDS) || (before != null && settings.anonymous(installation.guests()));
+        List<String> logins = new ArrayList<>(List.of(domain, installation.serviceAccountDomain()));
         if (passwords) {
-            DomainCommands.checkNotCallBridgeAddress(callBridges, settings, setup.guests());
-            logins.add(setup.guests());
-            Setting.anonymous(setup.guests()).put(change, true);
-            RoomServices.put(change, "conference." + setup.guests(), false);
+            DomainCommands.checkNotCallBridgeAddress(callBridges, settings, installation.guests());
+            logins.add(installation.guests());
+            Setting.anonymous(installation.guests()).put(change, true);
+            RoomServices.put(change, "conference." + installation.guests(), false);
         }
         settings.serve(change, logins);
         Setting.anonymous(domain).put(change, passwords ? null : true);
-        roomsOf(setup)
-                .forEach(each ->
-                        RoomServices.put(change, each, each.equals(setup.rooms()) || each.equals(setup.breweries())));
+        roomsOf(installation)
+                .forEach(each -> RoomServices.put(
+                        change, each, each.equals(installation.rooms()) || each.equals(installation.breweries())));
         Await.appliedEverywhere(
                 cluster,
-                cluster.tables().commit(JitsiInstallations.put(change, setup).build()));
+                cluster.tables()
+                        .commit(JitsiInstallations.put(change, installation).build()));
         List<ServiceAccount> serviceAccounts = new ArrayList<>();
         for (String name : SERVICE_ACCOUNTS) {
-            serviceAccounts.add(ensureServiceAccount(name + "@" + setup.serviceAccountDomain()));
+            serviceAccounts.add(ensureServiceAccount(name + "@" + installation.serviceAccountDomain()));
         }
-        return new EnableResult(setup, serviceAccounts, passwords ? setup.guests() : null);
+        return new EnableResult(installation, serviceAccounts, passwords ? installation.guests() : null);
     }
 
     /** Returns the MUC domains that the setup uses, and the default MUC domains that it does not need. */
-    private static Set<String> roomsOf(JitsiInstallation setup) {
+    private static Set<String> roomsOf(JitsiInstallation installation) {
         return new TreeSet<>(List.of(
-                "conference." + setup.domain(),
-                "conference." + setup.serviceAccountDomain(),
-                setup.rooms(),
-                setup.breweries()));
+                "conference." + installation.domain(),
+                "conference." + installation.serviceAccountDomain(),
+                installation.rooms(),
+                installation.breweries()));
     }
 
     private ServiceAccount ensureServiceAccount(String jid) throws ConsoleException {
@@ -189,8 +195,8 @@ public final class JitsiCommands implements Capability {
     }
 
     private static String format(EnableResult enabled) {
-        JitsiInstallation setup = enabled.setup();
-        StringBuilder text = new StringBuilder("SUCCESS: Jitsi Meet is set up for " + setup.domain() + "\n");
+        JitsiInstallation installation = enabled.installation();
+        StringBuilder text = new StringBuilder("SUCCESS: Jitsi Meet is set up for " + installation.domain() + "\n");
         if (enabled.guests() != null) {
             text.append("Users log in there with an account; guests use ")
                     .append(enabled.guests())
@@ -205,9 +211,9 @@ public final class JitsiCommands implements Capability {
         }
         return text.append(secrets ? "The passwords are shown only once.\n" : "")
                 .append("Meeting rooms are at ")
-                .append(setup.rooms())
+                .append(installation.rooms())
                 .append(", videobridges join ")
-                .append(setup.brewery())
+                .append(installation.brewery())
                 .append(".\nSee docs/how-to/jitsi.md for the configuration of the web client, Jicofo and the "
                         + "videobridges;")
                 .append(" check the result with \"xmpp jitsi status\"\n")
@@ -216,22 +222,22 @@ public final class JitsiCommands implements Capability {
 
     private Confirmation disable(Request request) throws ConsoleException {
         String domain = DomainCommands.canonical(request.argument(0));
-        JitsiInstallation setup = JitsiInstallations.of(cluster.tables(), domain);
-        if (setup == null) {
+        JitsiInstallation installation = JitsiInstallations.of(cluster.tables(), domain);
+        if (installation == null) {
             return Confirmation.of("Jitsi Meet is not set up for " + domain + "; nothing was changed");
         }
         Change.Builder change = Change.of().delete(JitsiInstallations.TABLE, domain);
         Setting.anonymous(domain).put(change, null);
-        if (settings.anonymous(setup.guests())) {
-            Setting.anonymous(setup.guests()).put(change, null);
-            RoomServices.put(change, "conference." + setup.guests(), null);
+        if (settings.anonymous(installation.guests())) {
+            Setting.anonymous(installation.guests()).put(change, null);
+            RoomServices.put(change, "conference." + installation.guests(), null);
         }
         TokenSettings.put(change, domain, null);
-        roomsOf(setup).forEach(each -> RoomServices.put(change, each, null));
+        roomsOf(installation).forEach(each -> RoomServices.put(change, each, null));
         Await.appliedEverywhere(cluster, cluster.tables().commit(change.build()));
         return Confirmation.of(
                 "Jitsi Meet is no longer set up for " + domain + ", and anonymous login is disabled there",
-                domain + " and " + setup.serviceAccountDomain()
+                domain + " and " + installation.serviceAccountDomain()
                         + " are still served, with their accounts; \"xmpp multi_domain del\" removes them");
     }
 
@@ -239,7 +245,7 @@ public final class JitsiCommands implements Capability {
         ReadBarrier.await(cluster, request);
         boolean relays = !turn.relays().isEmpty();
         return JitsiInstallations.all(cluster.tables()).stream()
-                .map(setup -> JitsiReport.of(setup, cluster, accounts, settings, relays))
+                .map(installation -> JitsiReport.of(installation, cluster, accounts, settings, relays))
                 .toList();
     }
 }

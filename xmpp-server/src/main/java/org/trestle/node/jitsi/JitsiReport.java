@@ -28,7 +28,7 @@ import org.trestle.xmpp.xml.Element;
  * @param missing the remaining problems and their remedies
  */
 record JitsiReport(
-        JitsiInstallation setup,
+        JitsiInstallation installation,
         @Nullable TokenSettings tokens,
         List<String> focus,
         List<Bridge> bridges,
@@ -82,8 +82,8 @@ record JitsiReport(
             .optional("stress", Schema.TEXT, Bridge::stress);
 
     private static final Fields<JitsiReport> INSTALLATION = Fields.<JitsiReport>of()
-            .with("domain", Schema.TEXT, report -> report.setup.domain())
-            .with("rooms", Schema.TEXT, report -> report.setup.rooms())
+            .with("domain", Schema.TEXT, report -> report.installation.domain())
+            .with("rooms", Schema.TEXT, report -> report.installation.rooms())
             .optional("tokens", Schema.TEXT, report -> report.tokens == null ? null : report.tokens.issuer())
             .with("focus", Schema.list(Schema.TEXT), JitsiReport::focus)
             .with("bridges", Schema.list(BRIDGE), JitsiReport::bridges)
@@ -96,34 +96,39 @@ record JitsiReport(
                     : all.stream().map(JitsiReport::format).collect(Collectors.joining("\n")));
 
     static JitsiReport of(
-            JitsiInstallation setup, Cluster cluster, Accounts accounts, SharedSettings settings, boolean relays) {
-        List<String> focus = cluster.directory().bindings(setup.focus().toString()).stream()
+            JitsiInstallation installation,
+            Cluster cluster,
+            Accounts accounts,
+            SharedSettings settings,
+            boolean relays) {
+        List<String> focus = cluster.directory().bindings(installation.focus().toString()).stream()
                 .map(binding -> node(cluster, binding.node()))
                 .toList();
-        List<Occupant> brewery = Rooms.occupants(cluster.tables(), setup.brewery());
+        List<Occupant> brewery = Rooms.occupants(cluster.tables(), installation.brewery());
         List<Bridge> bridges = brewery.stream()
-                .filter(each -> !setup.isFocus(each.jid()))
+                .filter(each -> !installation.isFocus(each.jid()))
                 .map(each -> Bridge.of(each, node(cluster, each.jid())))
                 .toList();
         List<String> missing = new ArrayList<>();
-        for (String each : List.of(setup.domain(), setup.serviceAccountDomain())) {
+        for (String each : List.of(installation.domain(), installation.serviceAccountDomain())) {
             if (!settings.domainNames().contains(each)) {
-                missing.add("the domain " + each + " is not served: run " + enableCommand(setup));
+                missing.add("the domain " + each + " is not served: run " + enableCommand(installation));
             }
         }
-        for (String each : List.of("focus@" + setup.serviceAccountDomain(), "jvb@" + setup.serviceAccountDomain())) {
+        for (String each :
+                List.of("focus@" + installation.serviceAccountDomain(), "jvb@" + installation.serviceAccountDomain())) {
             if (!accounts.exists(each)) {
-                missing.add("there is no account " + each + ": run " + enableCommand(setup));
+                missing.add("there is no account " + each + ": run " + enableCommand(installation));
             }
         }
         if (focus.isEmpty()) {
-            missing.add("no focus is connected: start Jicofo, which logs in as " + setup.focus());
-        } else if (brewery.stream().noneMatch(each -> setup.isFocus(each.jid()))) {
-            missing.add("the focus has not joined the brewery room: configure Jicofo to use " + setup.brewery());
+            missing.add("no focus is connected: start Jicofo, which logs in as " + installation.focus());
+        } else if (brewery.stream().noneMatch(each -> installation.isFocus(each.jid()))) {
+            missing.add("the focus has not joined the brewery room: configure Jicofo to use " + installation.brewery());
         }
         if (bridges.isEmpty()) {
-            missing.add(
-                    "no videobridge has joined the brewery room: configure the videobridges to use " + setup.brewery());
+            missing.add("no videobridge has joined the brewery room: configure the videobridges to use "
+                    + installation.brewery());
         } else if (bridges.stream().noneMatch(each -> each.state().equals("ready"))) {
             missing.add("no videobridge accepts meetings: all are draining, shutting down or unhealthy");
         }
@@ -131,12 +136,14 @@ record JitsiReport(
             missing.add("no TURN relay is offered, so users behind restrictive firewalls get no media: run "
                     + "\"turn enable\"");
         }
-        return new JitsiReport(setup, TokenSettings.of(cluster.tables(), setup.domain()), focus, bridges, missing);
+        return new JitsiReport(
+                installation, TokenSettings.of(cluster.tables(), installation.domain()), focus, bridges, missing);
     }
 
-    private static String enableCommand(JitsiInstallation setup) {
-        return "\"xmpp jitsi enable " + setup.domain()
-                + (setup.equals(JitsiInstallation.of(setup.domain(), true)) ? " --docker" : "") + "\" again";
+    private static String enableCommand(JitsiInstallation installation) {
+        return "\"xmpp jitsi enable " + installation.domain()
+                + (installation.equals(JitsiInstallation.of(installation.domain(), true)) ? " --docker" : "")
+                + "\" again";
     }
 
     private static String node(Cluster cluster, Jid occupant) {
@@ -155,7 +162,8 @@ record JitsiReport(
     }
 
     private String format() {
-        StringBuilder text = new StringBuilder(setup.domain() + ", with meetings at " + setup.rooms() + "\n");
+        StringBuilder text =
+                new StringBuilder(installation.domain() + ", with meetings at " + installation.rooms() + "\n");
         if (tokens != null) {
             text.append("users need a token issued by ")
                     .append(tokens.issuer())

@@ -170,7 +170,7 @@ final class TokenCommands {
     private static @Nullable URI parsed(String text) {
         try {
             return URI.create(text);
-        } catch (IllegalArgumentException none) {
+        } catch (IllegalArgumentException failure) {
             return null;
         }
     }

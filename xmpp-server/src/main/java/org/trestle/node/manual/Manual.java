@@ -79,7 +79,7 @@ public final class Manual {
         }
     }
 
-    private static String end(RoffWriter page, String also) {
+    private static String end(RoffWriter page, String seeAlso) {
         return page.section("Options")
                 .entry(List.of("--node DIR"), "the data directory of the node to contact")
                 .entry(List.of("--json"), "prints the result as one JSON object")
@@ -93,7 +93,7 @@ public final class Manual {
                         List.of("TRESTLE_NODE"),
                         "the data directory if --node is not given; the default is /var/lib/trestle")
                 .section("See also")
-                .text(also)
+                .text(seeAlso)
                 .page();
     }
 

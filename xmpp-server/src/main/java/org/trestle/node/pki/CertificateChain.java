@@ -68,7 +68,7 @@ public record CertificateChain(List<X509Certificate> certificates, boolean incom
         try {
             certificate.verify(issuer.getPublicKey());
             return true;
-        } catch (GeneralSecurityException other) {
+        } catch (GeneralSecurityException exception) {
             return false;
         }
     }
@@ -88,7 +88,7 @@ public record CertificateChain(List<X509Certificate> certificates, boolean incom
                     return List.of(trusted.getAcceptedIssuers());
                 }
             }
-        } catch (GeneralSecurityException none) {
+        } catch (GeneralSecurityException failure) {
             return List.of();
         }
         return List.of();

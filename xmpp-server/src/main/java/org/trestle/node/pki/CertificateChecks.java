@@ -60,13 +60,13 @@ public final class CertificateChecks {
                         + "to the file";
     }
 
-    private static void validity(List<String> found, String what, X509Certificate certificate, Instant now) {
+    private static void validity(List<String> found, String subject, X509Certificate certificate, Instant now) {
         Instant begin = certificate.getNotBefore().toInstant();
         Instant end = certificate.getNotAfter().toInstant();
         if (now.isAfter(end)) {
-            found.add(what + " has expired (" + end + ")");
+            found.add(subject + " has expired (" + end + ")");
         } else if (now.isBefore(begin)) {
-            found.add(what + " is not valid before " + begin + " (the clock here says " + now + ")");
+            found.add(subject + " is not valid before " + begin + " (the clock here says " + now + ")");
         }
     }
 

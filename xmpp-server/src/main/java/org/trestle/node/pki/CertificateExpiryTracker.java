@@ -94,8 +94,8 @@ public final class CertificateExpiryTracker {
 
     private static boolean expiresSoon(ServerIdentity identity, Instant now) {
         X509Certificate certificate = identity.chain().get(0);
-        Duration life = Duration.between(certificate.getNotBefore().toInstant(), end(certificate));
-        Duration quarter = life.dividedBy(4);
+        Duration lifetime = Duration.between(certificate.getNotBefore().toInstant(), end(certificate));
+        Duration quarter = lifetime.dividedBy(4);
         return !end(certificate).isAfter(now.plus(quarter.compareTo(WARNING_PERIOD) < 0 ? quarter : WARNING_PERIOD));
     }
 

@@ -147,12 +147,12 @@ public final class Certificates {
             if (!roots.contains(certificate)) {
                 CertPathBuilder.getInstance("PKIX").build(parameters);
             }
-        } catch (CertificateException notNow) {
+        } catch (CertificateException failure) {
             throw new PkiException(
                     "the certificate is valid from "
                             + certificate.getNotBefore().toInstant() + " to "
                             + certificate.getNotAfter().toInstant() + ", not now",
-                    notNow);
+                    failure);
         } catch (GeneralSecurityException noPath) {
             throw new PkiException(
                     "the certificate does not chain to a root of the bundle: its issuer is "

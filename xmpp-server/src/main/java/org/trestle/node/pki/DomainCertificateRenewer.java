@@ -25,15 +25,15 @@ public final class DomainCertificateRenewer {
 
     private final SharedSettings settings;
     private final TaskMonitor replication;
-    private final CertificateValidator preflight;
+    private final CertificateValidator validator;
     private final Supplier<Instant> clock;
     private volatile List<CertificateProblem> problems = List.of();
 
     public DomainCertificateRenewer(
-            SharedSettings settings, CertificateValidator preflight, Supplier<Instant> clock, MeterRegistry registry) {
+            SharedSettings settings, CertificateValidator validator, Supplier<Instant> clock, MeterRegistry registry) {
         this.replication = new TaskMonitor("domain-certificate-renewal", registry);
         this.settings = settings;
-        this.preflight = preflight;
+        this.validator = validator;
         this.clock = clock;
     }
 
@@ -92,7 +92,7 @@ public final class DomainCertificateRenewer {
         try {
             ServerIdentity fresh = CertificateSourceFiles.read(files).identity(now);
             if (issued(fresh).isAfter(issued(present))) {
-                preflight.checkRenewal(present, fresh, domain, now);
+                validator.checkRenewal(present, fresh, domain, now);
                 NamedPem bundle = identity.bundle();
                 store(new HostedDomain(
                         domain,

@@ -109,10 +109,10 @@ public final class EncryptedKeys {
         return null;
     }
 
-    private static Unlocked unlock(String what, Object locked, char[] password) throws PkiException {
+    private static Unlocked unlock(String subject, Object locked, char[] password) throws PkiException {
         try {
             if (locked instanceof PKCS12PfxPdu pkcs12) {
-                return unlock(what, pkcs12, password);
+                return unlock(subject, pkcs12, password);
             }
             PrivateKeyInfo key = locked instanceof PEMEncryptedKeyPair older
                     ? older.decryptKeyPair(new JcePEMDecryptorProviderBuilder()
@@ -124,14 +124,14 @@ public final class EncryptedKeys {
                                     .setProvider(Ciphers.ALL)
                                     .build(password));
             return new Unlocked(key, List.of());
-        } catch (PKCSException | EncryptionException wrong) {
-            throw new PkiException("this is not the password of " + what, wrong);
+        } catch (PKCSException | EncryptionException failure) {
+            throw new PkiException("this is not the password of " + subject, failure);
         } catch (IOException | OperatorCreationException unusable) {
-            throw new PkiException(what + " cannot be unlocked: " + unusable.getMessage(), unusable);
+            throw new PkiException(subject + " cannot be unlocked: " + unusable.getMessage(), unusable);
         }
     }
 
-    private static Unlocked unlock(String what, PKCS12PfxPdu pkcs12, char[] password)
+    private static Unlocked unlock(String subject, PKCS12PfxPdu pkcs12, char[] password)
             throws PKCSException, PkiException {
         InputDecryptorProvider open = new JcePKCSPBEInputDecryptorProviderBuilder()
                 .setProvider(Ciphers.ALL)
@@ -158,7 +158,7 @@ public final class EncryptedKeys {
             }
         }
         if (keys.isEmpty()) {
-            throw new PkiException(what + " holds only certificates, no private key; export it again with its key");
+            throw new PkiException(subject + " holds only certificates, no private key; export it again with its key");
         }
         return new Unlocked(keys.get(0), certificates);
     }

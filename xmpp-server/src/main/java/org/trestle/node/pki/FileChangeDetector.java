@@ -47,7 +47,7 @@ public final class FileChangeDetector {
             try {
                 BasicFileAttributes now = Files.readAttributes(file, BasicFileAttributes.class);
                 stamps.put(file, new Stamp(now.lastModifiedTime(), now.size(), now.fileKey(), Files.isReadable(file)));
-            } catch (IOException notThere) {
+            } catch (IOException failure) {
                 // A missing file is omitted from the result, which also counts as a change.
             }
         }

@@ -16,11 +16,11 @@ public final class IdentityLoader {
     static final String FORCE = "--force";
 
     private final PkiFileResolver files;
-    private final CertificateValidator preflight;
+    private final CertificateValidator validator;
 
-    public IdentityLoader(PkiFileResolver files, CertificateValidator preflight) {
+    public IdentityLoader(PkiFileResolver files, CertificateValidator validator) {
         this.files = files;
-        this.preflight = preflight;
+        this.validator = validator;
     }
 
     /**
@@ -60,7 +60,7 @@ public final class IdentityLoader {
         }
         try {
             ServerIdentity identity = identity(found);
-            List<String> objections = preflight.objections(identity, domain, Instant.now());
+            List<String> objections = validator.objections(identity, domain, Instant.now());
             if (!objections.isEmpty() && !request.has(FORCE)) {
                 throw new ConsoleException("clients would refuse " + identity.certificateFile() + ": "
                         + String.join("; ", objections) + "; nothing was changed (" + FORCE + " installs it anyway)");
@@ -111,10 +111,10 @@ public final class IdentityLoader {
     public void warnAboutMissingNames(
             Request request, LoadedIdentity found, @Nullable String published, List<String> domains) {
         ServerIdentity own = found.identity();
-        String missing = preflight.missingName(own);
+        String missing = validator.missingName(own);
         if (missing != null) {
             request.progress(missing);
-        } else if (preflight.host() == null && published != null && !own.covers(published)) {
+        } else if (validator.host() == null && published != null && !own.covers(published)) {
             request.progress("the certificate " + own.certificateFile() + " is not for " + published
                     + ", this node's name in \"trestle dns expected\": call bridges and browsers that use "
                     + "this name refuse it");

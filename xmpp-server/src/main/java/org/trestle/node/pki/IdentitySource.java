@@ -17,7 +17,7 @@ import org.trestle.node.settings.NodeState;
 public final class IdentitySource {
     private static final Logger log = LoggerFactory.getLogger(IdentitySource.class);
 
-    private final Dependencies parts;
+    private final Dependencies dependencies;
     private volatile @Nullable CertificateProblem problem;
     private volatile @Nullable CertificateProblem sourceProblem;
 
@@ -45,8 +45,8 @@ public final class IdentitySource {
         ServerIdentity identity() throws PkiException;
     }
 
-    public IdentitySource(Dependencies parts) {
-        this.parts = parts;
+    public IdentitySource(Dependencies dependencies) {
+        this.dependencies = dependencies;
     }
 
     /** Loads the identity that currently applies. Fails if it is unusable. */
@@ -58,13 +58,13 @@ public final class IdentitySource {
     }
 
     private ServerIdentity find(NodeState.@Nullable Certificate installed) throws PkiException {
-        Instant now = parts.clock().get();
-        PkiDirectory files = parts.files();
+        Instant now = dependencies.clock().get();
+        PkiDirectory files = dependencies.files();
         if (installed != null && files != null) {
             return installed(files, installed, now);
         }
-        ServerIdentity configured = configured(parts.configured(), now);
-        return configured == null ? parts.fallback().identity() : configured;
+        ServerIdentity configured = configured(dependencies.configured(), now);
+        return configured == null ? dependencies.fallback().identity() : configured;
     }
 
     /**
@@ -77,8 +77,10 @@ public final class IdentitySource {
         try {
             ServerIdentity fresh = find(installed);
             if (fresh.certificateFile().equals(present.certificateFile())) {
-                parts.preflight()
-                        .checkRenewal(present, fresh, domain, parts.clock().get());
+                dependencies
+                        .preflight()
+                        .checkRenewal(
+                                present, fresh, domain, dependencies.clock().get());
             }
             problem = null;
             return fresh;
@@ -94,7 +96,7 @@ public final class IdentitySource {
      */
     public NodeState.@Nullable Certificate installRenewed(
             NodeState.@Nullable Certificate installed, ServerIdentity present, @Nullable String domain) {
-        PkiDirectory files = parts.files();
+        PkiDirectory files = dependencies.files();
         if (files == null || installed == null || !CertificateSourceFiles.allExist(installed.sources())) {
             sourceProblem = null;
             return null;
@@ -105,8 +107,8 @@ public final class IdentitySource {
                 sourceProblem = null;
                 return null;
             }
-            Instant now = parts.clock().get();
-            parts.preflight().checkRenewal(present, found.identity(now), domain, now);
+            Instant now = dependencies.clock().get();
+            dependencies.preflight().checkRenewal(present, found.identity(now), domain, now);
             sourceProblem = null;
             return found.install(files, installed);
         } catch (PkiException unusable) {
@@ -115,21 +117,21 @@ public final class IdentitySource {
         }
     }
 
-    private CertificateProblem notRenewed(ServerIdentity present, String why, @Nullable CertificateProblem before) {
-        CertificateProblem found = notRenewed(parts.owner(), parts.about(), present, why);
+    private CertificateProblem notRenewed(ServerIdentity present, String reason, @Nullable CertificateProblem before) {
+        CertificateProblem found = notRenewed(dependencies.owner(), dependencies.about(), present, reason);
         if (!found.equals(before)) {
-            log.warn("{} certificate was not replaced: {}", parts.owner(), why);
+            log.warn("{} certificate was not replaced: {}", dependencies.owner(), reason);
         }
         return found;
     }
 
     /** Describes a new certificate that is unusable, so that {@code present} remains in use. */
-    static CertificateProblem notRenewed(String owner, String about, ServerIdentity present, String why) {
+    static CertificateProblem notRenewed(String owner, String about, ServerIdentity present, String reason) {
         return new CertificateProblem(
                 CertificateProblem.Kind.NOT_RENEWED,
                 about,
                 owner + " certificate is not renewed, and the previous one remains in use until "
-                        + present.certificate().getNotAfter().toInstant() + ": " + why,
+                        + present.certificate().getNotAfter().toInstant() + ": " + reason,
                 "replace the files with a valid key and certificate; they are reloaded as soon as " + "they change");
     }
 

@@ -35,7 +35,7 @@ public final class NodeCertificates {
     private final SharedSettings settings;
     private final SelfSignedIdentityStore selfSigned;
     private final Issuer issuer;
-    private final CertificateValidator preflight;
+    private final CertificateValidator validator;
     private final IdentitySource source;
     private final Supplier<Instant> clock;
     private final ServerKeys keys;
@@ -70,9 +70,9 @@ public final class NodeCertificates {
         this.settings = settings;
         this.clock = clock;
         this.selfSigned = new SelfSignedIdentityStore(config.data(), new SecureRandom());
-        this.preflight = CertificateValidator.of(config);
+        this.validator = CertificateValidator.of(config);
         this.source = new IdentitySource(new IdentitySource.Dependencies(
-                "the node's", "", files, config.tls(), this::withoutFiles, preflight, clock));
+                "the node's", "", files, config.tls(), this::withoutFiles, validator, clock));
         this.keys = new ServerKeys(source.read(state.certificate()));
         activate(own());
     }
@@ -221,7 +221,7 @@ public final class NodeCertificates {
         for (String domain : served()) {
             ServerIdentity presented = domains.getOrDefault(domain, own());
             List<String> objections = presented.equals(own()) && !CertificateChain.isRoot(presented.certificate())
-                    ? preflight.objections(presented, domain, now)
+                    ? validator.objections(presented, domain, now)
                     : CertificateChecks.problems(presented, domain, now);
             if (!objections.isEmpty() && CertificateChain.isValid(presented.certificate(), now)) {
                 found.add(new CertificateProblem(
@@ -234,11 +234,11 @@ public final class NodeCertificates {
                                         + " <key> <crt>\" gives the domain one that they accept"));
             }
         }
-        String missing = preflight.missingName(own());
+        String missing = validator.missingName(own());
         if (missing != null) {
             found.add(new CertificateProblem(
                     CertificateProblem.Kind.NAME_MISSING,
-                    String.valueOf(preflight.host()),
+                    String.valueOf(validator.host()),
                     missing,
                     "obtain a certificate for both the domain and this name, and run \"xmpp certs <key> " + "<crt>\""));
         }
@@ -271,7 +271,7 @@ public final class NodeCertificates {
      */
     private List<String> published() {
         String domain = domain();
-        return domain == null || preflight.host() != null
+        return domain == null || validator.host() != null
                 ? List.of()
                 : List.of(HostName.published(config.node().name(), domain));
     }

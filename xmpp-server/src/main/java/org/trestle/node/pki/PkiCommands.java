@@ -123,10 +123,10 @@ public final class PkiCommands implements Capability {
         String base = requireUnused(request.argument(0), ".key", ".csr");
         CertificateSubject subject = CertificateSubject.parse(
                 request.arguments().subList(1, request.arguments().size()));
-        Certificates.KeyAndRequest made = Certificates.request(subject, random);
+        Certificates.KeyAndRequest created = Certificates.request(subject, random);
         return Confirmation.of(
-                "created key file " + area.store(base + ".key", PemText.write(made.key())),
-                "created certificate request " + area.store(base + ".csr", PemText.write(made.request())));
+                "created key file " + area.store(base + ".key", PemText.write(created.key())),
+                "created certificate request " + area.store(base + ".csr", PemText.write(created.request())));
     }
 
     private Confirmation selfSigned(Request request) throws PkiException, ConsoleException {
@@ -138,10 +138,10 @@ public final class PkiCommands implements Capability {
         CertificateSubject subject = attributes.isEmpty() && domain != null
                 ? CertificateSubject.of(List.of(domain))
                 : CertificateSubject.parse(attributes);
-        Certificates.KeyAndCertificate made = Certificates.selfSigned(subject, Instant.now(), random);
+        Certificates.KeyAndCertificate created = Certificates.selfSigned(subject, Instant.now(), random);
         return Confirmation.of(
-                "created key file " + area.store(base + ".key", PemText.write(made.key())),
-                "created certificate " + area.store(base + ".crt", PemText.write(made.certificate())));
+                "created key file " + area.store(base + ".key", PemText.write(created.key())),
+                "created certificate " + area.store(base + ".crt", PemText.write(created.certificate())));
     }
 
     private String requireUnused(String base, String... endings) throws ConsoleException, PkiException {

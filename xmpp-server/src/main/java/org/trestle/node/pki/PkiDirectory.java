@@ -64,9 +64,9 @@ public final class PkiDirectory {
                 .toList();
     }
 
-    private List<String> names(Predicate<Path> which) throws PkiException {
+    private List<String> names(Predicate<Path> filter) throws PkiException {
         try (Stream<Path> files = Files.list(directory)) {
-            return files.filter(which)
+            return files.filter(filter)
                     .map(file -> file.getFileName().toString())
                     .sorted()
                     .toList();
@@ -139,7 +139,7 @@ public final class PkiDirectory {
             byte[] pem = PemText.write(objects.toArray());
             boolean plainDer = objects.size() == 1 && Arrays.equals(content, der(objects.get(0)));
             return plainDer || withoutLineEnds(content).equals(withoutLineEnds(pem)) ? content : pem;
-        } catch (PkiException | IOException somethingElse) {
+        } catch (PkiException | IOException failure) {
             return null;
         }
     }
@@ -229,8 +229,8 @@ public final class PkiDirectory {
      */
     public String install(List<PkiFile> files) throws PkiException {
         String folder = folder(files);
-        Path made = directory.resolve(folder);
-        if (Files.isDirectory(made)) {
+        Path target = directory.resolve(folder);
+        if (Files.isDirectory(target)) {
             return folder;
         }
         try {
@@ -241,10 +241,10 @@ public final class PkiDirectory {
                     DurableFiles.write(fresh.resolve(role.file()), next.next().bytes());
                 }
             }
-            DurableFiles.rename(fresh, made);
+            DurableFiles.rename(fresh, target);
             return folder;
         } catch (IOException unwritable) {
-            throw new PkiException(made + " cannot be written: " + unwritable.getMessage(), unwritable);
+            throw new PkiException(target + " cannot be written: " + unwritable.getMessage(), unwritable);
         }
     }
 
@@ -290,7 +290,7 @@ public final class PkiDirectory {
             if (file.endsWith(TEMP_SUFFIX)) {
                 try {
                     Files.deleteIfExists(directory.resolve(file));
-                } catch (IOException later) {
+                } catch (IOException exception) {
                     // The failure is ignored, because a leftover file is harmless.
                 }
             }
@@ -310,7 +310,7 @@ public final class PkiDirectory {
                 Files.deleteIfExists(unused.resolve(role.file()));
             }
             Files.deleteIfExists(unused);
-        } catch (IOException later) {
+        } catch (IOException exception) {
             // The failure is ignored, because a leftover folder is harmless.
         }
     }

@@ -43,14 +43,14 @@ public record PkiDirectoryTerminal(Terminal terminal, PkiDirectory area, FileCre
     public byte[] file(String name) throws IOException, ConsoleException {
         try {
             return terminal.file(name);
-        } catch (ConsoleException notThere) {
+        } catch (ConsoleException failure) {
             if (!area.has(name)) {
-                throw notThere;
+                throw failure;
             }
             try {
                 return area.read(name);
-            } catch (PkiException gone) {
-                throw notThere;
+            } catch (PkiException exception) {
+                throw failure;
             }
         }
     }
@@ -59,14 +59,14 @@ public record PkiDirectoryTerminal(Terminal terminal, PkiDirectory area, FileCre
     public InputStream open(String name) throws IOException, ConsoleException {
         try {
             return terminal.open(name);
-        } catch (ConsoleException notThere) {
+        } catch (ConsoleException failure) {
             if (!area.has(name)) {
-                throw notThere;
+                throw failure;
             }
             try {
                 return Files.newInputStream(area.path(name));
-            } catch (PkiException | IOException gone) {
-                throw notThere;
+            } catch (PkiException | IOException exception) {
+                throw failure;
             }
         }
     }

@@ -60,8 +60,8 @@ public record PkiFile(String name, byte[] bytes, @Nullable String path) {
         throw new PkiException(name + " holds no private key" + instead(objects));
     }
 
-    private PkiException locked(String what) {
-        return new PkiException(name + " " + what + "; unlock it first: pki unlock " + name);
+    private PkiException locked(String subject) {
+        return new PkiException(name + " " + subject + "; unlock it first: pki unlock " + name);
     }
 
     /** Returns all certificates in file order. The result is never empty. */

@@ -35,13 +35,13 @@ public final class PkiFileResolver {
         try {
             return new PkiFile(
                     name.substring(name.lastIndexOf('/') + 1), terminal.file(name), terminal.localPath(name));
-        } catch (ConsoleException notThere) {
+        } catch (ConsoleException failure) {
             PkiFile kept = kept(name);
             if (kept == null) {
                 throw new ConsoleException(
                         ErrorCategory.MISSING,
-                        notThere.getMessage() + (name.contains("/") ? "" : ", nor is it on the node (\"pki list\")"),
-                        notThere);
+                        failure.getMessage() + (name.contains("/") ? "" : ", nor is it on the node (\"pki list\")"),
+                        failure);
             }
             return kept;
         }

@@ -178,7 +178,7 @@ final class PkiReader {
         }
         try {
             return new X509CertificateHolder(object.getEncoded());
-        } catch (IOException | RuntimeException other) {
+        } catch (IOException | RuntimeException failure) {
             return new PKCS10CertificationRequest(object.getEncoded());
         }
     }

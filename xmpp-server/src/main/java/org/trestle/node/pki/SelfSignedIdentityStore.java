@@ -52,14 +52,14 @@ public final class SelfSignedIdentityStore {
         }
         List<String> all =
                 Stream.concat(names.stream(), more.stream()).distinct().toList();
-        Certificates.KeyAndCertificate made = Certificates.selfSigned(CertificateSubject.of(all), now, random);
+        Certificates.KeyAndCertificate created = Certificates.selfSigned(CertificateSubject.of(all), now, random);
         try {
             if (!Files.isDirectory(directory)) {
                 Files.createDirectory(
                         directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
             }
-            DurableFiles.write(key, PemText.write(made.key()));
-            DurableFiles.write(certificate, PemText.write(made.certificate()));
+            DurableFiles.write(key, PemText.write(created.key()));
+            DurableFiles.write(certificate, PemText.write(created.certificate()));
         } catch (IOException unwritable) {
             throw new PkiException(
                     directory + " cannot be written: " + unwritable.getMessage()

@@ -50,12 +50,12 @@ public record ListenAddresses(List<String> names, List<InetAddress> addresses) {
                         "this host has no address " + address.getHostAddress() + "; it has " + interfaces());
             }
             return List.of(address);
-        } catch (IllegalArgumentException beyond) {
-            throw new ConsoleException(String.valueOf(beyond.getMessage()), beyond);
-        } catch (UnknownHostException neither) {
+        } catch (IllegalArgumentException failure) {
+            throw new ConsoleException(String.valueOf(failure.getMessage()), failure);
+        } catch (UnknownHostException exception) {
             throw new ConsoleException(
                     "\"" + name + "\" is neither an address nor an interface of this host (\"ip address\" lists them)",
-                    neither);
+                    exception);
         } catch (SocketException unusable) {
             throw new ConsoleException("cannot list the interfaces of this host: " + unusable.getMessage(), unusable);
         }

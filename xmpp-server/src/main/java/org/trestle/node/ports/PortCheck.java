@@ -40,9 +40,9 @@ public final class PortCheck {
                 socket.setReuseAddress(true);
                 socket.bind(new InetSocketAddress(port.address(), port.number()));
             } catch (BindException inUse) {
-                throw new ConsoleException(words(port, inUse), inUse);
+                throw new ConsoleException(describe(port, inUse), inUse);
             } catch (IOException unusable) {
-                throw new ConsoleException(words(port, unusable), unusable);
+                throw new ConsoleException(describe(port, unusable), unusable);
             }
         }
     }
@@ -57,12 +57,12 @@ public final class PortCheck {
                 socket.setReuseAddress(false);
                 socket.bind(new InetSocketAddress(port.address(), port.number()));
             } catch (IOException unusable) {
-                throw new ConsoleException(words(port, unusable), unusable);
+                throw new ConsoleException(describe(port, unusable), unusable);
             }
         }
     }
 
-    private static String words(Port port, IOException failure) {
+    private static String describe(Port port, IOException failure) {
         String where = "port " + port.number() + " (" + port.purpose() + ") on "
                 + port.address().getHostAddress();
         if (!exists(port.address())) {
@@ -99,7 +99,7 @@ public final class PortCheck {
     private static boolean exists(InetAddress address) {
         try (ServerSocket any = new ServerSocket(0, 1, address)) {
             return any.isBound();
-        } catch (IOException foreign) {
+        } catch (IOException exception) {
             return false;
         }
     }
@@ -124,9 +124,10 @@ public final class PortCheck {
         for (String table : List.of("/proc/net/tcp", "/proc/net/tcp6")) {
             try (Stream<String> lines = Files.lines(Path.of(table))) {
                 Optional<ProcessHandle> owner = lines.map(line -> line.strip().split("\\s+"))
-                        .filter(words -> words.length > 9 && words[1].endsWith(suffix) && words[3].equals(LISTENING))
-                        .filter(words -> overlap(words[1].substring(0, words[1].indexOf(':')), port.address()))
-                        .map(words -> "socket:[" + words[9] + "]")
+                        .filter(describe ->
+                                describe.length > 9 && describe[1].endsWith(suffix) && describe[3].equals(LISTENING))
+                        .filter(describe -> overlap(describe[1].substring(0, describe[1].indexOf(':')), port.address()))
+                        .map(describe -> "socket:[" + describe[9] + "]")
                         .flatMap(socket -> process(socket).stream())
                         .findFirst();
                 if (owner.isPresent()) {
@@ -145,15 +146,15 @@ public final class PortCheck {
      */
     private static boolean overlap(String listed, InetAddress wanted) {
         byte[] address = wanted.getAddress();
-        StringBuilder words = new StringBuilder();
+        StringBuilder describe = new StringBuilder();
         for (int word = 0; word < address.length; word += WORD_BYTES) {
             for (int at = word + WORD_BYTES - 1; at >= word; at--) {
-                words.append(String.format(Locale.ROOT, "%02X", address[at]));
+                describe.append(String.format(Locale.ROOT, "%02X", address[at]));
             }
         }
         return wanted.isAnyLocalAddress()
                 || listed.chars().allMatch(digit -> digit == '0')
-                || listed.endsWith(words.toString());
+                || listed.endsWith(describe.toString());
     }
 
     private static Optional<ProcessHandle> process(String socket) {
@@ -167,11 +168,11 @@ public final class PortCheck {
             return files.anyMatch(file -> {
                 try {
                     return Files.readSymbolicLink(file).toString().equals(socket);
-                } catch (IOException gone) {
+                } catch (IOException thrown) {
                     return false;
                 }
             });
-        } catch (IOException | java.io.UncheckedIOException notOurs) {
+        } catch (IOException | java.io.UncheckedIOException error) {
             return false;
         }
     }

@@ -35,7 +35,7 @@ public final class PublicNames {
         Row row = cluster.tables().get(TABLE, node.value());
         try {
             return row == null ? null : FORMAT.read(row.value(), in -> in.readUTF());
-        } catch (UnreadableException newer) {
+        } catch (UnreadableException exception) {
             return null;
         }
     }

@@ -29,9 +29,9 @@ public final class NodeStateManager implements AutoCloseable {
     private final Path data;
     private final Consumer<String> onUnusedDirectory;
     private final ExecutorService thread = Executors.newSingleThreadExecutor(task -> {
-        Thread made = new Thread(task, "node");
-        made.setDaemon(true);
-        return made;
+        Thread newThread = new Thread(task, "node");
+        newThread.setDaemon(true);
+        return newThread;
     });
     private final MeterRegistry registry;
     private final Map<String, TaskMonitor> monitors = new ConcurrentHashMap<>();
@@ -99,10 +99,10 @@ public final class NodeStateManager implements AutoCloseable {
     }
 
     /**
-     * Saves {@code after} and applies it by running {@code made}. If that fails, the previous settings are restored.
+     * Saves {@code after} and applies it by running {@code newThread}. If that fails, the previous settings are restored.
      * Must be called on the thread that serializes changes.
      */
-    public void saveAndApply(NodeState after, Step made) throws ConsoleException {
+    public void saveAndApply(NodeState after, Step newThread) throws ConsoleException {
         NodeState before = state;
         write(after);
         String difference = after.difference(before);
@@ -110,7 +110,7 @@ public final class NodeStateManager implements AutoCloseable {
             log.info("local settings changed: {}", difference);
         }
         try {
-            made.run();
+            newThread.run();
         } catch (ConsoleException refused) {
             write(before);
             throw new ConsoleException(refused.getMessage() + "; this node keeps its previous settings", refused);

@@ -43,8 +43,8 @@ final class ChunkedFileStream extends InputStream {
         if (length > 0 && !chunk.hasRemaining()) {
             try {
                 next();
-            } catch (ConsoleException gone) {
-                throw new UnusableFileException(String.valueOf(gone.getMessage()));
+            } catch (ConsoleException failure) {
+                throw new UnusableFileException(String.valueOf(failure.getMessage()));
             }
         }
         int count = Math.min(length, chunk.remaining());

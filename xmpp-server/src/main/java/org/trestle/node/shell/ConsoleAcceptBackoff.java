@@ -54,7 +54,7 @@ final class ConsoleAcceptBackoff {
         try {
             boolean over = closed.await(time.toMillis(), TimeUnit.MILLISECONDS);
             log.trace("backoff ended, closed={}", over);
-        } catch (InterruptedException ending) {
+        } catch (InterruptedException failure) {
             Thread.currentThread().interrupt();
         }
     }

@@ -85,7 +85,7 @@ public final class ConsoleClient {
 
     /** Returns whether a node runs in the data directory, even if the current user may not connect to it. */
     public static boolean isRunning(Path data) {
-        return NodeUnreachable.listens(data.resolve(SOCKET));
+        return UnreachableNodeDiagnosis.listens(data.resolve(SOCKET));
     }
 
     private int run(List<String> commandLine) throws IOException {
@@ -146,10 +146,10 @@ public final class ConsoleClient {
             try {
                 channel.connect(UnixDomainSocketAddress.of(socket));
             } catch (IOException refused) {
-                return withoutNode(commandLine, NodeUnreachable.explain(program, directory, socket));
+                return withoutNode(commandLine, UnreachableNodeDiagnosis.explain(program, directory, socket));
             }
             return exchange(channel, commandLine);
-        } catch (IOException gone) {
+        } catch (IOException exception) {
             return fail("the node in "
                     .concat(directory.toString())
                     .concat(" closed the connection: it stopped or was killed. See its log for the cause."));
@@ -172,17 +172,17 @@ public final class ConsoleClient {
     }
 
     /** Handles a command that no node answered. Help works without a node and lists every command of this version. */
-    private int withoutNode(List<String> commandLine, String why) throws IOException {
-        return asksForHelp(commandLine) ? withAllJars("show", commandLine, why) : fail(why);
+    private int withoutNode(List<String> commandLine, String reason) throws IOException {
+        return asksForHelp(commandLine) ? withAllJars("show", commandLine, reason) : fail(reason);
     }
 
-    private int withAllJars(String method, List<String> commandLine, String why) throws IOException {
+    private int withAllJars(String method, List<String> commandLine, String reason) throws IOException {
         try {
             return (Integer) Class.forName("org.trestle.node.Help", true, withAllJars())
                     .getMethod(method, String.class, List.class, OutputStream.class)
                     .invoke(null, program, commandLine, out);
-        } catch (ReflectiveOperationException | LinkageError alone) {
-            return fail(why);
+        } catch (ReflectiveOperationException | LinkageError failure) {
+            return fail(reason);
         }
     }
 
@@ -246,20 +246,20 @@ public final class ConsoleClient {
         }
     }
 
-    private void answer(SocketChannel channel, byte type, ByteBuffer asked) throws IOException {
+    private void answer(SocketChannel channel, byte type, ByteBuffer request) throws IOException {
         byte[] answer;
         try {
             if (type == ConsoleFrames.READ) {
-                answer = OperatorFiles.read(ConsoleFrames.text(asked));
+                answer = OperatorFiles.read(ConsoleFrames.text(request));
             } else if (type == ConsoleFrames.ASK) {
-                answer = ask(ConsoleFrames.text(asked));
+                answer = ask(ConsoleFrames.text(request));
             } else if (type == ConsoleFrames.READ_CHUNK) {
-                byte[][] parts = ConsoleFrames.split(ConsoleFrames.bytes(asked));
+                byte[][] parts = ConsoleFrames.split(ConsoleFrames.bytes(request));
                 answer = OperatorFiles.chunk(
                         new String(parts[0], StandardCharsets.UTF_8),
                         ByteBuffer.wrap(parts[1]).getLong());
             } else if (type == ConsoleFrames.CREATE) {
-                byte[][] parts = ConsoleFrames.split(ConsoleFrames.bytes(asked));
+                byte[][] parts = ConsoleFrames.split(ConsoleFrames.bytes(request));
                 writing = OperatorFileWriter.open(new String(parts[0], StandardCharsets.UTF_8), parts[1].length > 0);
                 answer = new byte[0];
             } else if (type == ConsoleFrames.FINISH && writing != null) {

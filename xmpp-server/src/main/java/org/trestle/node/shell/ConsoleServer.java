@@ -156,8 +156,8 @@ public final class ConsoleServer implements AutoCloseable {
             RemoteTerminal terminal = new RemoteTerminal(channel);
             Invocation invocation = terminal.invocation();
             ConsoleFrames.send(channel, ConsoleFrames.EXIT, new byte[] {(byte) run(invocation, terminal)});
-        } catch (IOException gone) {
-            log.debug("console: the client disconnected before the command ended: {}", gone.getMessage());
+        } catch (IOException failure) {
+            log.debug("console: the client disconnected before the command ended: {}", failure.getMessage());
         } catch (RuntimeException unexpected) {
             // This is the last handler on the thread. The command fails, and the console keeps running.
             log.error("console: a command failed unexpectedly", unexpected);

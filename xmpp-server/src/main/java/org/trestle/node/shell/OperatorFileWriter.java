@@ -63,8 +63,8 @@ final class OperatorFileWriter {
         }
     }
 
-    private static String writeFailure(String name, IOException why) {
-        return name.concat(" cannot be written: ").concat(String.valueOf(why.getMessage()));
+    private static String writeFailure(String name, IOException cause) {
+        return name.concat(" cannot be written: ").concat(String.valueOf(cause.getMessage()));
     }
 
     /**

@@ -34,15 +34,15 @@ public final class ResponsivenessProbe extends Thread {
      * connection attempt reports the reason.
      */
     public static boolean responds(Path directory) {
-        ResponsivenessProbe pulse = new ResponsivenessProbe(directory.resolve(ConsoleClient.SOCKET));
-        pulse.start();
+        ResponsivenessProbe probe = new ResponsivenessProbe(directory.resolve(ConsoleClient.SOCKET));
+        probe.start();
         try {
-            pulse.join(TIMEOUT_MILLIS);
-        } catch (InterruptedException ending) {
+            probe.join(TIMEOUT_MILLIS);
+        } catch (InterruptedException exception) {
             Thread.currentThread().interrupt();
         }
-        boolean responded = !pulse.isAlive();
-        pulse.interrupt();
+        boolean responded = !probe.isAlive();
+        probe.interrupt();
         return responded;
     }
 
@@ -52,7 +52,7 @@ public final class ResponsivenessProbe extends Thread {
             channel.connect(UnixDomainSocketAddress.of(socket));
             channel.shutdownOutput();
             channel.read(ByteBuffer.allocate(1)); // A running node closes the connection.
-        } catch (IOException answered) {
+        } catch (IOException failure) {
             return;
         }
     }

@@ -33,8 +33,8 @@ final class SpareDescriptor implements Closeable {
             if (!spare.compareAndSet(null, fresh)) {
                 fresh.close();
             }
-        } catch (IOException none) {
-            log.debug("cannot reserve a file descriptor for the console: {}", none.getMessage());
+        } catch (IOException failure) {
+            log.debug("cannot reserve a file descriptor for the console: {}", failure.getMessage());
         }
     }
 

@@ -36,15 +36,15 @@ public final class HostKey {
             if (Files.exists(file)) {
                 return new HostKey(read(file));
             }
-            KeyPair made = KeyUtils.generateKeyPair(KeyPairProvider.SSH_ED25519, 256);
+            KeyPair created = KeyUtils.generateKeyPair(KeyPairProvider.SSH_ED25519, 256);
             ByteArrayOutputStream text = new ByteArrayOutputStream();
-            OpenSSHKeyPairResourceWriter.INSTANCE.writePrivateKey(made, "trestle", null, text);
+            OpenSSHKeyPairResourceWriter.INSTANCE.writePrivateKey(created, "trestle", null, text);
             if (!Files.isDirectory(folder)) {
                 Files.createDirectory(
                         folder, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
             }
             DurableFiles.write(file, text.toByteArray());
-            return new HostKey(made);
+            return new HostKey(created);
         } catch (IOException | GeneralSecurityException unusable) {
             throw new ConsoleException(
                     "the SSH host key cannot be used: " + file + ": " + unusable.getMessage()

@@ -39,7 +39,7 @@ final class Prompt {
         Suggestions of(ConsoleCommand.Permission right) {
             return new Suggestions(
                     verbs.stream()
-                            .filter(verb -> right.covers(verb.permission()))
+                            .filter(command -> right.covers(command.permission()))
                             .toList(),
                     values);
         }
@@ -61,12 +61,12 @@ final class Prompt {
 
         private boolean isSecret(@Nullable ConsoleCommand<?> meant, int words) {
             return verbs.stream()
-                    .filter(verb -> meant == null || meant.equals(verb))
-                    .anyMatch(verb -> {
-                        List<Usage.Parameter> arguments = verb.usage().arguments();
+                    .filter(command -> meant == null || meant.equals(command))
+                    .anyMatch(command -> {
+                        List<Usage.Parameter> arguments = command.usage().arguments();
                         for (int i = 0; i < arguments.size(); i++) {
                             if (arguments.get(i).type() == Usage.Type.SECRET
-                                    && words > verb.path().size() + i) {
+                                    && words > command.path().size() + i) {
                                 return true;
                             }
                         }

@@ -59,8 +59,8 @@ abstract class SshChannelProgram implements Command {
     private int runGuarded(ChannelSession channel, Environment environment) {
         try {
             return run(channel, environment);
-        } catch (IOException gone) {
-            log.debug("ssh: the operator disconnected before the command ended: {}", gone.getMessage());
+        } catch (IOException failure) {
+            log.debug("ssh: the operator disconnected before the command ended: {}", failure.getMessage());
         } catch (RuntimeException unexpected) {
             // An internal error ends this channel but not the SSH server.
             log.error("ssh: a command failed unexpectedly", unexpected);

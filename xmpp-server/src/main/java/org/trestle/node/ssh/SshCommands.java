@@ -52,13 +52,13 @@ public final class SshCommands implements Capability {
             key -> (key.fingerprint() + "  " + key.kind() + "  " + key.comment()).strip(),
             "no public keys; add one with \"user key add <name> <key-file>\"");
 
-    private final Parts with;
+    private final Dependencies dependencies;
 
     /** The dependencies of the commands. */
-    public record Parts(Cluster cluster, Operators operators, SshAccess access, SshPortState place) {}
+    public record Dependencies(Cluster cluster, Operators operators, SshAccess access, SshPortState place) {}
 
-    public SshCommands(Parts with) {
-        this.with = with;
+    public SshCommands(Dependencies dependencies) {
+        this.dependencies = dependencies;
     }
 
     @Override
@@ -108,17 +108,17 @@ public final class SshCommands implements Capability {
     }
 
     private SshStatus show(Request request) throws ConsoleException {
-        ReadBarrier.await(with.cluster(), request);
+        ReadBarrier.await(dependencies.cluster(), request);
         return new SshStatus(
-                with.place().state(),
-                with.place().port(),
-                with.place().key().fingerprint(),
-                with.access().names());
+                dependencies.place().state(),
+                dependencies.place().port(),
+                dependencies.place().key().fingerprint(),
+                dependencies.access().names());
     }
 
     private String account(Request request) throws ConsoleException {
-        ReadBarrier.await(with.cluster(), request);
-        Operator operator = with.operators().find(request.argument(0));
+        ReadBarrier.await(dependencies.cluster(), request);
+        Operator operator = dependencies.operators().find(request.argument(0));
         if (operator == null) {
             throw new ConsoleException(
                     ErrorCategory.MISSING,
@@ -129,7 +129,7 @@ public final class SshCommands implements Capability {
 
     private Confirmation setAccess(Request request, boolean given) throws ConsoleException {
         String name = account(request);
-        Await.appliedEverywhere(with.cluster(), with.access().setGranted(name, given));
+        Await.appliedEverywhere(dependencies.cluster(), dependencies.access().setGranted(name, given));
         return Confirmation.of(name + (given ? " may log in with SSH" : " may not log in with SSH"));
     }
 
@@ -140,7 +140,7 @@ public final class SshCommands implements Capability {
         if (words.size() == 1 && text.indexOf(' ') < 0) {
             text = new String(request.terminal().file(text), StandardCharsets.UTF_8).strip();
         }
-        List<String> keys = new ArrayList<>(with.access().keys(name));
+        List<String> keys = new ArrayList<>(dependencies.access().keys(name));
         List<String> messages = new ArrayList<>();
         for (String line : text.lines().toList()) {
             if (line.isBlank() || line.startsWith("#")) {
@@ -159,7 +159,7 @@ public final class SshCommands implements Capability {
             throw new ConsoleException("an account can have at most " + SshAccess.MAX_KEYS
                     + " keys; list them with \"user key list " + name + "\" and remove one with \"user key del\"");
         }
-        Await.appliedEverywhere(with.cluster(), with.access().keys(name, keys));
+        Await.appliedEverywhere(dependencies.cluster(), dependencies.access().keys(name, keys));
         return new Confirmation(messages);
     }
 
@@ -195,7 +195,7 @@ public final class SshCommands implements Capability {
 
     private List<Key> list(Request request) throws ConsoleException {
         List<Key> keys = new ArrayList<>();
-        for (String line : with.access().keys(account(request))) {
+        for (String line : dependencies.access().keys(account(request))) {
             keys.add(key(line));
         }
         return keys;
@@ -205,17 +205,17 @@ public final class SshCommands implements Capability {
         String name = account(request);
         String wanted = request.argument(1);
         List<String> left = new ArrayList<>();
-        for (String line : with.access().keys(name)) {
+        for (String line : dependencies.access().keys(name)) {
             if (!key(line).fingerprint().equals(wanted)) {
                 left.add(line);
             }
         }
-        if (left.size() == with.access().keys(name).size()) {
+        if (left.size() == dependencies.access().keys(name).size()) {
             throw new ConsoleException(
                     ErrorCategory.MISSING,
                     name + " has no key " + wanted + "; \"user key list " + name + "\" shows its keys");
         }
-        Await.appliedEverywhere(with.cluster(), with.access().keys(name, left));
+        Await.appliedEverywhere(dependencies.cluster(), dependencies.access().keys(name, left));
         return Confirmation.of("removed the key " + wanted + " from " + name + "'s account");
     }
 }

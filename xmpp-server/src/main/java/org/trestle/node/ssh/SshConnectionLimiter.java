@@ -140,8 +140,8 @@ final class SshConnectionLimiter implements SessionListener, ChannelListener {
     private static void disconnect(Session session, String reason) {
         try {
             session.disconnect(SshConstants.SSH2_DISCONNECT_BY_APPLICATION, reason);
-        } catch (IOException gone) {
-            log.debug("ssh: {}", gone.getMessage());
+        } catch (IOException failure) {
+            log.debug("ssh: {}", failure.getMessage());
         }
     }
 }

@@ -56,14 +56,14 @@ final class SshEndpoint implements AutoCloseable {
     }
 
     /** The dependencies of the server. */
-    record Parts(
+    record Dependencies(
             HostKey key,
             SshAuthenticator logins,
             LoginListener journal,
-            SshShell.Parts shell,
+            SshShell.Dependencies shell,
             ExecutorService threads) {}
 
-    static SshEndpoint open(List<InetAddress> addresses, int port, Parts with) throws IOException {
+    static SshEndpoint open(List<InetAddress> addresses, int port, Dependencies with) throws IOException {
         SshServer server = SshServer.setUpDefaultServer();
         server.setHost(addresses.stream().map(InetAddress::getHostAddress).collect(Collectors.joining(",")));
         server.setPort(port);
@@ -104,13 +104,13 @@ final class SshEndpoint implements AutoCloseable {
         try {
             server.start();
             return new SshEndpoint(server, limiter, transfers);
-        } catch (IOException | UncheckedIOException taken) {
+        } catch (IOException | UncheckedIOException failure) {
             server.close(true);
-            throw taken;
+            throw failure;
         }
     }
 
-    private static SubsystemFactory sftp(Parts with, CloseableExecutorService threads) {
+    private static SubsystemFactory sftp(Dependencies with, CloseableExecutorService threads) {
         SftpFileAccessor area =
                 new SftpFileAccessor(with.shell().lines().files(), with.shell().callers());
         SftpSubsystemFactory.Builder sftp = new SftpSubsystemFactory.Builder()

@@ -44,7 +44,7 @@ public final class SshService implements Capability {
 
     private static final long IDLE_SECONDS = 60;
 
-    private final Parts parts;
+    private final Dependencies dependencies;
     private final TaskMonitor monitor;
     private final SshPortState portState;
     private final SshAccounts callers;
@@ -61,7 +61,7 @@ public final class SshService implements Capability {
      * @param portState the state that {@code user ssh} shows
      * @param mechanisms the SASL mechanisms of the client port, whose rate limits also apply here
      */
-    public record Parts(
+    public record Dependencies(
             NodeConfig config,
             Cluster cluster,
             SshPortState portState,
@@ -73,11 +73,11 @@ public final class SshService implements Capability {
             PkiDirectory files,
             Suggestions.Values values) {}
 
-    public SshService(Parts parts, MeterRegistry registry) {
+    public SshService(Dependencies dependencies, MeterRegistry registry) {
         this.monitor = new TaskMonitor("ssh-port", registry);
-        this.parts = parts;
-        this.portState = parts.portState();
-        this.callers = new SshAccounts(parts.operators(), parts.access());
+        this.dependencies = dependencies;
+        this.portState = dependencies.portState();
+        this.callers = new SshAccounts(dependencies.operators(), dependencies.access());
     }
 
     private static ExecutorService threads() {
@@ -103,8 +103,8 @@ public final class SshService implements Capability {
         if (portState.port() == 0) {
             return;
         }
-        changes.add(parts.access().watch(this::scheduleUpdate));
-        changes.add(parts.cluster().onServing(serves -> scheduleUpdate()));
+        changes.add(dependencies.access().watch(this::scheduleUpdate));
+        changes.add(dependencies.cluster().onServing(serves -> scheduleUpdate()));
     }
 
     private void scheduleUpdate() {
@@ -118,7 +118,7 @@ public final class SshService implements Capability {
     /** Opens the port when the first account gains SSH access, and closes it when the last one loses it. */
     private void update() {
         boolean wanted = callers.any();
-        if (!wanted && !parts.cluster().serving()) {
+        if (!wanted && !dependencies.cluster().serving()) {
             return; // The port is left as it is, because a joining node has not received the cluster's accounts yet.
         }
         if (!wanted) {
@@ -138,21 +138,22 @@ public final class SshService implements Capability {
     private void open() {
         try {
             List<InetAddress> addresses = ListenAddresses.of(
-                            List.of(parts.config().listen().address()))
+                            List.of(dependencies.config().listen().address()))
                     .addresses();
-            CommandLineRunner lines = new CommandLineRunner(parts.commands(), parts.files());
-            Prompt.Help help = new Prompt.Help(parts.commands().commands(), parts.values());
-            SshShell.Parts shell = new SshShell.Parts(parts.config().node().name(), lines, callers, help);
-            SshAuthenticator logins = new SshAuthenticator(parts.mechanisms(), callers, parts.journal());
+            CommandLineRunner lines = new CommandLineRunner(dependencies.commands(), dependencies.files());
+            Prompt.Help help = new Prompt.Help(dependencies.commands().commands(), dependencies.values());
+            SshShell.Dependencies shell =
+                    new SshShell.Dependencies(dependencies.config().node().name(), lines, callers, help);
+            SshAuthenticator logins = new SshAuthenticator(dependencies.mechanisms(), callers, dependencies.journal());
             endpoint = SshEndpoint.open(
                     addresses,
                     portState.port(),
-                    new SshEndpoint.Parts(portState.key(), logins, parts.journal(), shell, threads));
+                    new SshEndpoint.Dependencies(portState.key(), logins, dependencies.journal(), shell, threads));
             portState.setState("open");
             monitor.succeeded();
             log.info(
                     "listening for SSH on {} port {}; this node's key is {}",
-                    parts.config().listen().address(),
+                    dependencies.config().listen().address(),
                     portState.port(),
                     portState.key().fingerprint());
         } catch (IOException | ConsoleException unusable) {
@@ -184,7 +185,7 @@ public final class SshService implements Capability {
             if (!portExecutor.awaitTermination(IDLE_SECONDS, TimeUnit.SECONDS)) {
                 log.warn("ssh: timed out while closing the port");
             }
-        } catch (InterruptedException hurried) {
+        } catch (InterruptedException failure) {
             Thread.currentThread().interrupt();
         }
         threads.shutdownNow();

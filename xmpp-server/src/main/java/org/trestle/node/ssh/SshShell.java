@@ -23,7 +23,7 @@ final class SshShell extends SshChannelProgram {
     private static final Logger log = LoggerFactory.getLogger(SshShell.class);
     private static final List<String> EXIT_COMMANDS = List.of("exit", "quit", "logout");
 
-    private final Parts parts;
+    private final Dependencies dependencies;
     private final Executor threads;
 
     /**
@@ -31,18 +31,18 @@ final class SshShell extends SshChannelProgram {
      *
      * @param node the node name shown in the prompt
      */
-    record Parts(String node, CommandLineRunner lines, SshAccounts callers, Prompt.Help help) {}
+    record Dependencies(String node, CommandLineRunner lines, SshAccounts callers, Prompt.Help help) {}
 
-    SshShell(Parts parts, Executor threads) {
+    SshShell(Dependencies dependencies, Executor threads) {
         super(threads);
-        this.parts = parts;
+        this.dependencies = dependencies;
         this.threads = threads;
     }
 
     @Override
     int run(ChannelSession channel, Environment environment) throws IOException {
         String name = channel.getSession().getUsername();
-        Operator caller = parts.callers().find(name);
+        Operator caller = dependencies.callers().find(name);
         try (SshTerminal screen = SshTerminal.open(environment, in(), out())) {
             if (caller != null && caller.role() == Operator.Role.API) {
                 screen.err(caller.name() + " is an API account; pass a command: ssh -p 2222 " + caller.name()
@@ -50,7 +50,7 @@ final class SshShell extends SshChannelProgram {
                 return 1;
             }
             screen.out("Type \"?\" for help, Tab to complete a word, or \"exit\" to log out.\n");
-            Prompt prompt = new Prompt(parts.node(), screen, parts.help());
+            Prompt prompt = new Prompt(dependencies.node(), screen, dependencies.help());
             int last = 0;
             while (caller != null) {
                 String line;
@@ -59,13 +59,13 @@ final class SshShell extends SshChannelProgram {
                             .strip();
                 } catch (UserInterruptException dropped) {
                     continue;
-                } catch (EndOfFileException left) {
+                } catch (EndOfFileException failure) {
                     return last;
                 }
                 if (EXIT_COMMANDS.contains(line)) {
                     return last;
                 }
-                caller = parts.callers().find(name);
+                caller = dependencies.callers().find(name);
                 if (caller != null && !line.isEmpty()) {
                     last = run(line, caller, screen);
                 }
@@ -90,8 +90,8 @@ final class SshShell extends SshChannelProgram {
         try {
             threads.execute(() -> {
                 try {
-                    exit[0] = parts.lines().run(line, caller, new DetachableTerminal(screen, detached));
-                } catch (IOException gone) {
+                    exit[0] = dependencies.lines().run(line, caller, new DetachableTerminal(screen, detached));
+                } catch (IOException exception) {
                     log.debug("ssh: the operator \"{}\" detached from a command", caller.name());
                 } finally {
                     finished.countDown();

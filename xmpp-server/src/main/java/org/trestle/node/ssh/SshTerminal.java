@@ -62,7 +62,7 @@ final class SshTerminal implements Terminal, Closeable {
         try {
             int number = Integer.parseInt(environment.getEnv().getOrDefault(name, "0"));
             return number < 1 ? defaultValue : Math.min(number, 1000);
-        } catch (NumberFormatException strange) {
+        } catch (NumberFormatException exception) {
             return defaultValue;
         }
     }
@@ -119,8 +119,8 @@ final class SshTerminal implements Terminal, Closeable {
                 .build();
         try {
             return reader.readLine(TerminalEscaper.of(prompt), '\0');
-        } catch (UserInterruptException | EndOfFileException nothing) {
-            throw new ConsoleException("nothing was typed", nothing);
+        } catch (UserInterruptException | EndOfFileException failure) {
+            throw new ConsoleException("nothing was typed", failure);
         }
     }
 

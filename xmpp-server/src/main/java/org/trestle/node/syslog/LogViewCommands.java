@@ -94,14 +94,14 @@ final class LogViewCommands {
         return last(PAGE_LINES, page == null ? 0 : number(page, 1, max, "a page number") - 1);
     }
 
-    static int number(String text, int min, int max, String what) throws ConsoleException {
+    static int number(String text, int min, int max, String subject) throws ConsoleException {
         if (text.matches("\\d{1,9}")) {
             int number = Integer.parseInt(text);
             if (number >= min && number <= max) {
                 return number;
             }
         }
-        throw new ConsoleException("\"" + text + "\" is not " + what + " from " + min + " to " + max);
+        throw new ConsoleException("\"" + text + "\" is not " + subject + " from " + min + " to " + max);
     }
 
     private List<LogLine> search(Request request) {

@@ -173,14 +173,14 @@ public final class SyslogCommands implements Capability {
 
     private Confirmation delete(Request request) throws ConsoleException {
         String host = host(request.argument(0));
-        List<Server> there = changes.current().syslog().servers().stream()
+        List<Server> matching = changes.current().syslog().servers().stream()
                 .filter(server -> server.host().equals(host))
                 .toList();
-        int port = port(request, there.size() == 1 ? there.get(0).port() : 0);
-        if (port == 0 && there.size() > 1) {
+        int port = port(request, matching.size() == 1 ? matching.get(0).port() : 0);
+        if (port == 0 && matching.size() > 1) {
             throw new ConsoleException("there are several servers at " + host + "; specify the port");
         }
-        if (there.stream().noneMatch(server -> server.port() == port)) {
+        if (matching.stream().noneMatch(server -> server.port() == port)) {
             throw new ConsoleException(
                     ErrorCategory.MISSING, "there is no such server; \"syslog server list\" shows them");
         }

@@ -79,7 +79,7 @@ interface SyslogConnection extends Closeable {
                 socket.setSoTimeout(ICMP_WAIT_MILLIS);
                 try {
                     socket.receive(new DatagramPacket(new byte[1], 1));
-                } catch (SocketTimeoutException silent) {
+                } catch (SocketTimeoutException failure) {
                     return;
                 }
             }
@@ -118,7 +118,7 @@ interface SyslogConnection extends Closeable {
                 if (socket.getInputStream().read() < 0) {
                     throw new IOException("the server has closed the connection");
                 }
-            } catch (SocketTimeoutException silent) {
+            } catch (SocketTimeoutException failure) {
                 return;
             }
         }

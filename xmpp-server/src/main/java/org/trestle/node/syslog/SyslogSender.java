@@ -115,8 +115,8 @@ final class SyslogSender implements AutoCloseable {
     private void disconnect() {
         try (SyslogConnection done = connection) {
             connection = null;
-        } catch (IOException gone) {
-            log.debug("closing the connection to {}: {}", server, gone.getMessage());
+        } catch (IOException exception) {
+            log.debug("closing the connection to {}: {}", server, exception.getMessage());
         }
     }
 

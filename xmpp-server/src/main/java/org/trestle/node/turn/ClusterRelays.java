@@ -125,10 +125,10 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
     /**
      * Starts tracking the relays.
      *
-     * @param mine supplies the current announcement of this node's relay, or null while it is not running
+     * @param ownAnnouncement supplies the current announcement of this node's relay, or null while it is not running
      */
-    void begin(Supplier<@Nullable RelayAnnouncement> mine) {
-        own = mine;
+    void begin(Supplier<@Nullable RelayAnnouncement> ownAnnouncement) {
+        own = ownAnnouncement;
         poll();
         rows = tables.onChange(this::scheduleRefresh);
         serving = cluster.onServing(serves -> scheduleRefresh());
@@ -139,7 +139,7 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
             }
 
             @Override
-            public void nodeDown(NodeId node, String name, long epoch, NodeDownReason why, Duration ago) {
+            public void nodeDown(NodeId node, String name, long epoch, NodeDownReason reason, Duration ago) {
                 scheduleRefresh();
             }
         });
@@ -193,9 +193,9 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
         List<RelayAnnouncement> relays = new ArrayList<>(tables.relays());
         // The stored row of this node's relay may be stale.
         relays.removeIf(relay -> relay.node().equals(cluster.self()));
-        RelayAnnouncement mine = own.get();
-        if (mine != null) {
-            relays.add(mine);
+        RelayAnnouncement ownAnnouncement = own.get();
+        if (ownAnnouncement != null) {
+            relays.add(ownAnnouncement);
         }
         List<KnownRelay> fresh = new ArrayList<>();
         for (RelayAnnouncement relay : relays) {
@@ -209,8 +209,8 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
         known = List.copyOf(fresh);
         advertised = relayedPorts().stream().map(RelayedPorts::address).collect(Collectors.toUnmodifiableSet());
         NodeRelay running = ownRelay.get();
-        if (running != null && mine != null) {
-            running.setRoutesToOthers(DirectRoutePlanner.toOthers(mine, relays));
+        if (running != null && ownAnnouncement != null) {
+            running.setRoutesToOthers(DirectRoutePlanner.toOthers(ownAnnouncement, relays));
         }
         List<Service> before = services;
         Set<Integer> retiredBefore = retired;
@@ -230,9 +230,9 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
 
     private Set<Integer> retiredKeys() {
         Set<Integer> epochs = new HashSet<>();
-        CredentialSnapshot book = tables.credentials();
-        book.keys().stream()
-                .filter(key -> !key.valid() || !book.timeLimited())
+        CredentialSnapshot credentials = tables.credentials();
+        credentials.keys().stream()
+                .filter(key -> !key.valid() || !credentials.timeLimited())
                 .map(SharedKey::epoch)
                 .forEach(epochs::add);
         return epochs;
@@ -405,8 +405,9 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
     }
 
     private boolean isShared(FiveTuple client) {
-        RelayAnnouncement mine = own.get();
-        return mine != null && mine.sharedPort() == client.server().port();
+        RelayAnnouncement ownAnnouncement = own.get();
+        return ownAnnouncement != null
+                && ownAnnouncement.sharedPort() == client.server().port();
     }
 
     @Override

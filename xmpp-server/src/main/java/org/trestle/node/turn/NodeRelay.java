@@ -42,7 +42,7 @@ import org.trestle.turn.relay.RelaySettings;
 /** A relay that runs in this process, configured from a plan. Thread-safe. */
 public final class NodeRelay {
     private final RelayServer server;
-    private final Dependencies parts;
+    private final Dependencies dependencies;
     private final AccountQuotas quotas;
     private final PortPool ports;
     private final PeerRules peers;
@@ -58,13 +58,13 @@ public final class NodeRelay {
 
     private NodeRelay(
             RelayServer server,
-            Dependencies parts,
+            Dependencies dependencies,
             AccountQuotas quotas,
             PortPool ports,
             PeerRules peers,
             Placement placement) {
         this.server = server;
-        this.parts = parts;
+        this.dependencies = dependencies;
         this.quotas = quotas;
         this.ports = ports;
         this.peers = peers;
@@ -82,7 +82,7 @@ public final class NodeRelay {
      */
     public record Dependencies(
             String realm,
-            Supplier<CredentialSnapshot> book,
+            Supplier<CredentialSnapshot> credentialSnapshot,
             AlternateServers alternates,
             RelayEventLogger journal,
             KeyManager keys,
@@ -90,7 +90,7 @@ public final class NodeRelay {
             Supplier<? extends Collection<RelayedPorts>> relays) {}
 
     /** Opens the ports. Fails with a message about the first port that cannot be bound. */
-    public static CompletionStage<NodeRelay> start(RelayPlan plan, Dependencies parts) {
+    public static CompletionStage<NodeRelay> start(RelayPlan plan, Dependencies dependencies) {
         TurnConfig config = plan.config();
         TurnConfig.Quotas limits = config.quotas();
         AccountQuotas quotas = new AccountQuotas(new AccountQuotas.Limits(
@@ -101,17 +101,17 @@ public final class NodeRelay {
                 limits.bytes()));
         PortPool ports =
                 new PortPool(config.relayPorts().first(), config.relayPorts().last(), new SecureRandom());
-        SnapshotCredentials credentials =
-                new SnapshotCredentials(parts.book(), parts.realm(), RelayClock.SYSTEM::epochMillis);
+        SnapshotCredentials credentials = new SnapshotCredentials(
+                dependencies.credentialSnapshot(), dependencies.realm(), RelayClock.SYSTEM::epochMillis);
         NonceSecret nonces = new NonceSecret(new SecureRandom(), RelayClock.SYSTEM.nanos());
-        RelaySettings settings = RelaySettingsFactory.settings(plan, parts.realm());
+        RelaySettings settings = RelaySettingsFactory.settings(plan, dependencies.realm());
         ByteBufAllocator allocator = PooledByteBufAllocator.DEFAULT;
         try {
             Set<InetAddress> own = HostAddressWatcher.of(plan);
-            PeerRules peers = RelaySettingsFactory.peers(plan, parts, ports, own);
+            PeerRules peers = RelaySettingsFactory.peers(plan, dependencies, ports, own);
             return RelayServer.start(
                             RelaySettingsFactory.net(plan),
-                            TurnTls.of(parts.keys()),
+                            TurnTls.of(dependencies.keys()),
                             (loop, sockets, neighbours, executor) -> new Relay.Dependencies(
                                     settings,
                                     sockets,
@@ -120,14 +120,14 @@ public final class NodeRelay {
                                     credentials,
                                     peers,
                                     quotas,
-                                    parts.alternates(),
+                                    dependencies.alternates(),
                                     neighbours,
-                                    parts.journal(),
+                                    dependencies.journal(),
                                     RelayClock.SYSTEM,
                                     allocator))
                     .thenApply(server -> new NodeRelay(
                             server,
-                            parts,
+                            dependencies,
                             quotas,
                             ports,
                             peers,
@@ -164,7 +164,7 @@ public final class NodeRelay {
         own.addAll(relayed);
         // Update the rules first, so that a new port is never reachable through the relay, even briefly.
         peers.setHostAddresses(own);
-        peers.setRelayEndpoints(relayed, RelaySettingsFactory.listening(next, parts));
+        peers.setRelayEndpoints(relayed, RelaySettingsFactory.listening(next, dependencies));
         return server.move(
                         RelaySettingsFactory.listeners(next),
                         RelaySettingsFactory.addresses(next),
@@ -204,7 +204,7 @@ public final class NodeRelay {
     }
 
     public String realm() {
-        return parts.realm();
+        return dependencies.realm();
     }
 
     public AccountQuotas quotas() {
@@ -264,16 +264,16 @@ public final class NodeRelay {
     }
 
     /** Ends all allocations. The relay keeps running. */
-    public CompletionStage<Void> endAllocations(String why) {
+    public CompletionStage<Void> endAllocations(String reason) {
         return server.onEachRelay(relay -> {
             List<AllocationView> all = new ArrayList<>();
             relay.forEach(all::add);
-            all.forEach(allocation -> relay.end(allocation.id(), why));
+            all.forEach(allocation -> relay.end(allocation.id(), reason));
         });
     }
 
-    public CompletionStage<Void> stop(String why) {
+    public CompletionStage<Void> stop(String reason) {
         placement.watch().stop();
-        return server.stop(why);
+        return server.stop(reason);
     }
 }

@@ -61,11 +61,11 @@ public record RelayAnnouncement(
      * @param shared whether the client uses a shared port, which may be the only port that its firewall allows
      */
     int portFor(Transport transport, boolean shared) {
-        boolean there = shared && sharedPort != 0;
+        boolean usesSharedPort = shared && sharedPort != 0;
         return switch (transport) {
             case UDP -> port;
-            case TCP -> there ? sharedPort : port;
-            case TLS -> there ? sharedPort : tlsPort;
+            case TCP -> usesSharedPort ? sharedPort : port;
+            case TLS -> usesSharedPort ? sharedPort : tlsPort;
             case DTLS -> tlsPort;
         };
     }

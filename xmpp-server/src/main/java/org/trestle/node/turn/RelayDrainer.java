@@ -48,14 +48,14 @@ public final class RelayDrainer implements AlternateServers {
     }
 
     @SuppressWarnings("ReferenceEquality") // A drain that has been replaced must stop polling.
-    private void poll(DrainRun mine) {
-        if (round != mine) {
+    private void poll(DrainRun drainRun) {
+        if (round != drainRun) {
             return;
         }
-        if (mine.remaining().getAsInt() == 0 || timers.nanos() - mine.until() >= 0) {
+        if (drainRun.remaining().getAsInt() == 0 || timers.nanos() - drainRun.until() >= 0) {
             onComplete.run();
         } else {
-            timers.after(POLL_INTERVAL, () -> poll(mine));
+            timers.after(POLL_INTERVAL, () -> poll(drainRun));
         }
     }
 

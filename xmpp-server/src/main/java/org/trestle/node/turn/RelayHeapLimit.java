@@ -42,13 +42,13 @@ public final class RelayHeapLimit {
     /** Sets the soft limit, unless the operator has set one or the maximum heap is already smaller. */
     public static void apply(TurnConfig config) {
         long wanted = wanted(config.quotas().allocations(), config.limits().connections());
-        HotSpotDiagnosticMXBean machine = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
-        if (machine == null || wanted >= Runtime.getRuntime().maxMemory()) {
+        HotSpotDiagnosticMXBean diagnostics = ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class);
+        if (diagnostics == null || wanted >= Runtime.getRuntime().maxMemory()) {
             return;
         }
-        VMOption now = machine.getVMOption(OPTION);
+        VMOption now = diagnostics.getVMOption(OPTION);
         if (now.isWriteable() && now.getOrigin() != VMOption.Origin.VM_CREATION) {
-            machine.setVMOption(OPTION, Long.toString(wanted));
+            diagnostics.setVMOption(OPTION, Long.toString(wanted));
         }
     }
 }

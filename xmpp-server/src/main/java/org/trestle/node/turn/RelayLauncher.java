@@ -28,24 +28,24 @@ public final class RelayLauncher {
     /** The timeout for a relay to start, stop or answer. */
     static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-    private final TurnService.Dependencies parts;
+    private final TurnService.Dependencies dependencies;
     private final TurnIdentity identity;
     private final RelayEventLogger journal;
 
-    RelayLauncher(TurnService.Dependencies parts, TurnIdentity identity, RelayEventLogger journal) {
-        this.parts = parts;
+    RelayLauncher(TurnService.Dependencies dependencies, TurnIdentity identity, RelayEventLogger journal) {
+        this.dependencies = dependencies;
         this.identity = identity;
         this.journal = journal;
     }
 
     RelayPlan plan(TurnState now) throws ConsoleException {
-        NodeConfig.Listen listen = parts.node().listen();
+        NodeConfig.Listen listen = dependencies.node().listen();
         RelayPlan plan = RelayAddressPlanner.plan(
-                parts.config(),
+                dependencies.config(),
                 now,
                 listen.address(),
-                parts.node().node().client().host(),
-                words -> ListenAddresses.of(words).addresses());
+                dependencies.node().node().client().host(),
+                specs -> ListenAddresses.of(specs).addresses());
         if (listen.shared() == 0) {
             return plan;
         }
@@ -60,7 +60,7 @@ public final class RelayLauncher {
 
     /** Returns the ports of the node's other services, which no client may reach through the relay. */
     private Set<Integer> servicePorts() {
-        NodeConfig.Listen listen = parts.node().listen();
+        NodeConfig.Listen listen = dependencies.node().listen();
         return Stream.of(
                         listen.client(),
                         listen.component(),
@@ -68,7 +68,7 @@ public final class RelayLauncher {
                         listen.shared(),
                         listen.web(),
                         listen.http(),
-                        parts.sshPort())
+                        dependencies.sshPort())
                 .filter(port -> port != 0)
                 .collect(Collectors.toUnmodifiableSet());
     }
@@ -81,14 +81,14 @@ public final class RelayLauncher {
                 plan,
                 new NodeRelay.Dependencies(
                         realm,
-                        parts.tables()::credentials,
+                        dependencies.tables()::credentials,
                         alternates,
                         journal,
                         identity.keys(),
                         servicePorts(),
-                        parts.relays()::relayedPorts));
+                        dependencies.relays()::relayedPorts));
         NodeRelay relay = awaitOrUndo(starting, TIMEOUT, late -> late.stop("starting it timed out"));
-        TurnConfig config = parts.config();
+        TurnConfig config = dependencies.config();
         log.info(
                 "TURN relay on {} port {}{}, relayed ports {}-{}",
                 plan.listenSpecs(),
@@ -112,12 +112,12 @@ public final class RelayLauncher {
     /**
      * Checks that all ports are free. The exception names the process that holds a port.
      *
-     * @param ours the plan of the running relay, whose ports are excluded; null if none is running
+     * @param runningPlan the plan of the running relay, whose ports are excluded; null if none is running
      */
-    public static void check(RelayPlan plan, @Nullable RelayPlan ours) throws ConsoleException {
+    public static void check(RelayPlan plan, @Nullable RelayPlan runningPlan) throws ConsoleException {
         List<PortCheck.Port> ports = ports(plan);
-        if (ours != null) {
-            ports.removeAll(ports(ours));
+        if (runningPlan != null) {
+            ports.removeAll(ports(runningPlan));
         }
         PortCheck.check(ports);
         PortCheck.checkDatagrams(ports);

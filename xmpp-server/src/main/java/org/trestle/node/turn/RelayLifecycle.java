@@ -20,9 +20,9 @@ import org.trestle.node.shell.ConsoleException;
 final class RelayLifecycle {
     private static final Logger log = LoggerFactory.getLogger(RelayLifecycle.class);
 
-    private final TurnService.Dependencies parts;
+    private final TurnService.Dependencies dependencies;
     private final TurnConfig config;
-    private final RelayLauncher starts;
+    private final RelayLauncher launcher;
     private final TurnIdentity identity;
     private final Supplier<String> realm;
     private final RelayDrainer drain;
@@ -42,18 +42,18 @@ final class RelayLifecycle {
 
     /** @param realm supplies the current realm */
     RelayLifecycle(
-            TurnService.Dependencies parts,
-            RelayLauncher starts,
+            TurnService.Dependencies dependencies,
+            RelayLauncher launcher,
             TurnIdentity identity,
             Supplier<String> realm,
             TurnState state) {
-        this.parts = parts;
-        this.config = parts.config();
-        this.starts = starts;
+        this.dependencies = dependencies;
+        this.config = dependencies.config();
+        this.launcher = launcher;
         this.identity = identity;
         this.realm = realm;
         this.state = state;
-        this.drain = new RelayDrainer(parts.timers(), parts.relays(), () -> later(this::stopDrained));
+        this.drain = new RelayDrainer(dependencies.timers(), dependencies.relays(), () -> later(this::stopDrained));
     }
 
     /** Queues {@code task} to run after the current change. Thread-safe and non-blocking. */
@@ -161,10 +161,10 @@ final class RelayLifecycle {
     private void move(TurnState after) throws ConsoleException {
         NodeRelay running = relay;
         if (running == null) {
-            starts.plan(after);
+            launcher.plan(after);
             return;
         }
-        int gone = starts.move(running, after);
+        int gone = launcher.move(running, after);
         ended.addAndGet(gone);
         log.info("TURN relay moved to {}; closed {} allocations", running.plan().listenSpecs(), gone);
     }
@@ -179,8 +179,8 @@ final class RelayLifecycle {
         }
         try {
             start(before);
-        } catch (ConsoleException also) {
-            refused.addSuppressed(also);
+        } catch (ConsoleException exception) {
+            refused.addSuppressed(exception);
         }
     }
 
@@ -206,7 +206,7 @@ final class RelayLifecycle {
             return;
         }
         try {
-            relay = starts.relay(now, realm.get(), drain);
+            relay = launcher.relay(now, realm.get(), drain);
             failure = null;
         } catch (ConsoleException refused) {
             failure = String.valueOf(refused.getMessage());
@@ -214,12 +214,12 @@ final class RelayLifecycle {
         }
     }
 
-    private void stop(String why) throws ConsoleException {
+    private void stop(String reason) throws ConsoleException {
         NodeRelay running = relay;
         if (running != null) {
             relay = null;
-            RelayLauncher.await(running.stop(why));
-            log.info("the TURN relay has stopped: {}", why);
+            RelayLauncher.await(running.stop(reason));
+            log.info("the TURN relay has stopped: {}", reason);
         }
     }
 
@@ -230,8 +230,8 @@ final class RelayLifecycle {
                     stop("drained");
                 }
             });
-        } catch (ConsoleException stuck) {
-            log.warn("the TURN relay did not stop gracefully: {}", stuck.getMessage());
+        } catch (ConsoleException error) {
+            log.warn("the TURN relay did not stop gracefully: {}", error.getMessage());
         }
     }
 
@@ -280,7 +280,7 @@ final class RelayLifecycle {
                 config.drain().toSeconds(),
                 running.quotas().total());
         CountDownLatch over = new CountDownLatch(1);
-        RelayDrainer waiting = new RelayDrainer(parts.timers(), parts.relays(), over::countDown);
+        RelayDrainer waiting = new RelayDrainer(dependencies.timers(), dependencies.relays(), over::countDown);
         drain.begin(running.quotas()::total, config.drain());
         waiting.begin(running.quotas()::total, config.drain());
         try {

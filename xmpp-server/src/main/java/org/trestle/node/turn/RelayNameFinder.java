@@ -38,9 +38,9 @@ public final class RelayNameFinder implements AutoCloseable {
     private final Resolver resolver;
     private final Timers timers;
     private final ExecutorService thread = Executors.newSingleThreadExecutor(task -> {
-        Thread made = new Thread(task, "turn-name");
-        made.setDaemon(true);
-        return made;
+        Thread newThread = new Thread(task, "turn-name");
+        newThread.setDaemon(true);
+        return newThread;
     });
     private volatile String found = "";
 
@@ -100,24 +100,24 @@ public final class RelayNameFinder implements AutoCloseable {
 
     /** Returns the first of {@code names} that resolves to a relay with this plan, or an empty string. */
     static String search(RelayPlan where, List<String> names, Resolver resolver) {
-        Set<InetAddress> ours = new HashSet<>(where.listen());
-        ours.add(where.advertisedAddress());
+        Set<InetAddress> relayAddresses = new HashSet<>(where.listen());
+        relayAddresses.add(where.advertisedAddress());
         return names.stream()
                 .limit(MAX_NAMES)
                 .map(name -> name.toLowerCase(Locale.ROOT))
                 .filter(name -> HostName.problem(name) == null)
                 .filter(name -> where.advertisedAddress().isLoopbackAddress() || !name.equals("localhost"))
-                .filter(name -> resolvesTo(ours, name, resolver))
+                .filter(name -> resolvesTo(relayAddresses, name, resolver))
                 .findFirst()
                 .orElse("");
     }
 
-    private static boolean resolvesTo(Set<InetAddress> ours, String name, Resolver resolver) {
+    private static boolean resolvesTo(Set<InetAddress> relayAddresses, String name, Resolver resolver) {
         try {
             // Hosts often map their own name to a loopback address in /etc/hosts.
             return Arrays.stream(resolver.addresses(name))
-                    .anyMatch(address -> ours.contains(address) || address.isLoopbackAddress());
-        } catch (UnknownHostException nowhere) {
+                    .anyMatch(address -> relayAddresses.contains(address) || address.isLoopbackAddress());
+        } catch (UnknownHostException failure) {
             log.debug("{} does not resolve", name);
             return false;
         }

@@ -52,10 +52,18 @@ public record RelayPlan(
      * {@code addresses}, on which that port listens, include a wildcard address or the relay's local address.
      */
     public RelayPlan withShared(int port, Collection<InetAddress> addresses) {
-        boolean there =
+        boolean isReachable =
                 addresses.stream().anyMatch(InetAddress::isAnyLocalAddress) || addresses.contains(localAddress());
         return new RelayPlan(
-                listenSpecs, listen, this.port, tlsPort, there ? port : 0, relayIpv4, relayIpv6, publicAddress, config);
+                listenSpecs,
+                listen,
+                this.port,
+                tlsPort,
+                isReachable ? port : 0,
+                relayIpv4,
+                relayIpv6,
+                publicAddress,
+                config);
     }
 
     /** Returns the address that is advertised to clients. */

@@ -95,7 +95,7 @@ final class RelaySettingsFactory {
         return TransportAddress.of(relay, 0);
     }
 
-    static PeerRules peers(RelayPlan plan, NodeRelay.Dependencies parts, PortPool ports, Set<InetAddress> own) {
+    static PeerRules peers(RelayPlan plan, NodeRelay.Dependencies dependencies, PortPool ports, Set<InetAddress> own) {
         TurnConfig config = plan.config();
         return new PeerRules(
                 new PeerRules.Settings(
@@ -104,14 +104,14 @@ final class RelaySettingsFactory {
                         config.loopbackPeers(),
                         own,
                         HostAddressWatcher.relayed(plan),
-                        listening(plan, parts),
+                        listening(plan, dependencies),
                         ports),
-                parts.relays());
+                dependencies.relays());
     }
 
     /** Returns the ports of this host that clients must never reach through the relay. */
-    static Set<Integer> listening(RelayPlan plan, NodeRelay.Dependencies parts) {
-        Set<Integer> listening = new HashSet<>(parts.services());
+    static Set<Integer> listening(RelayPlan plan, NodeRelay.Dependencies dependencies) {
+        Set<Integer> listening = new HashSet<>(dependencies.services());
         listening.add(plan.port());
         listening.add(plan.tlsPort());
         listening.add(plan.sharedPort());

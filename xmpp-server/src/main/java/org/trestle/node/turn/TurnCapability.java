@@ -20,13 +20,13 @@ public final class TurnCapability implements Capability {
     private final IdentityLoader identities;
     private final TurnControl turn;
     private final BooleanSupplier hasEdges;
-    private final ClusterRefusalQuery refusals;
+    private final RelayRefusalCollector refusals;
 
     public TurnCapability(
             Cluster cluster,
             IdentityLoader identities,
             TurnControl turn,
-            ClusterRefusalQuery refusals,
+            RelayRefusalCollector refusals,
             BooleanSupplier hasEdges) {
         this.hasEdges = hasEdges;
         this.cluster = cluster;

@@ -62,10 +62,10 @@ public final class TurnCommands {
 
     private final Cluster cluster;
     private final TurnControl turn;
-    private final ClusterRefusalQuery refusals;
+    private final RelayRefusalCollector refusals;
     private final TurnReconfigurer change;
 
-    public TurnCommands(Cluster cluster, TurnControl turn, ClusterRefusalQuery refusals) {
+    public TurnCommands(Cluster cluster, TurnControl turn, RelayRefusalCollector refusals) {
         this.cluster = cluster;
         this.turn = turn;
         this.refusals = refusals;
@@ -192,13 +192,13 @@ public final class TurnCommands {
                 "\"turn drain --wait 0s\" ends them");
     }
 
-    private Confirmation drained(String stopped, String begun, String more) throws ConsoleException {
+    private Confirmation drained(String stopped, String drainingMessage, String more) throws ConsoleException {
         Await.appliedEverywhere(cluster);
         RelayStatus now = turn.status();
         if (!now.running()) {
             return Confirmation.of(stopped);
         }
-        return Confirmation.of(begun + ": it takes no new allocations; " + now.allocations()
+        return Confirmation.of(drainingMessage + ": it takes no new allocations; " + now.allocations()
                 + " remain, and it stops when they have ended, at " + now.deadline() + " at the latest. " + more);
     }
 

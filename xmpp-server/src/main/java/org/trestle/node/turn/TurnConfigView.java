@@ -8,14 +8,14 @@ import org.trestle.turn.credentials.CredentialSnapshot;
 import org.trestle.turn.credentials.StaticUser;
 
 /** The output of the {@code turn} command: the configuration of this node's relay. */
-record TurnConfigView(boolean enabled, String realm, CredentialSnapshot book, RelayStatus now) {
+record TurnConfigView(boolean enabled, String realm, CredentialSnapshot credentials, RelayStatus now) {
     static final Fields<TurnConfigView> FIELDS = Fields.<TurnConfigView>of()
             .with("Enabled", "enabled", Schema.FLAG, TurnConfigView::enabled)
             .with(
                     "Username",
                     "users",
                     Schema.list(Schema.TEXT),
-                    turn -> turn.book().users().values().stream()
+                    turn -> turn.credentials().users().values().stream()
                             .map(StaticUser::name)
                             .sorted()
                             .toList())
@@ -23,7 +23,7 @@ record TurnConfigView(boolean enabled, String realm, CredentialSnapshot book, Re
                     "Password",
                     "password",
                     Schema.TEXT,
-                    turn -> turn.book().users().isEmpty() ? null : "hidden")
+                    turn -> turn.credentials().users().isEmpty() ? null : "hidden")
             .with("Short term credentials", "shortTermCredentials", Schema.TEXT, TurnConfigView::shortTerm)
             .with("Shared secret", "epoch", Schema.TEXT, TurnConfigView::epoch)
             .with("Realm", "realm", Schema.TEXT, TurnConfigView::realm)
@@ -63,10 +63,12 @@ record TurnConfigView(boolean enabled, String realm, CredentialSnapshot book, Re
             .with("STATUS", "status", Schema.TEXT, turn -> turn.now().message());
 
     private String shortTerm() {
-        return book.newest() == null || !book.timeLimited() ? "disabled" : "enabled";
+        return credentials.newest() == null || !credentials.timeLimited() ? "disabled" : "enabled";
     }
 
     private @Nullable String epoch() {
-        return book.newest() == null ? null : "epoch " + book.newest().epoch();
+        return credentials.newest() == null
+                ? null
+                : "epoch " + credentials.newest().epoch();
     }
 }

@@ -186,11 +186,11 @@ public final class TurnCredentialCommands {
                 .filter(other -> other.valid() && other.epoch() != key.epoch())
                 .map(other -> Integer.toString(other.epoch()))
                 .toList();
-        String stay = others.isEmpty()
+        String olderKeysNote = others.isEmpty()
                 ? ""
                 : "; still valid until you retire them (\"turn status\" shows their use): epoch "
                         + String.join(", ", others);
-        return "new credentials are issued with the key of epoch " + key.epoch() + stay;
+        return "new credentials are issued with the key of epoch " + key.epoch() + olderKeysNote;
     }
 
     private Confirmation retire(Request request) throws ConsoleException {
@@ -277,12 +277,12 @@ public final class TurnCredentialCommands {
 
     private Confirmation shortTerm(Request request) throws ConsoleException {
         String realm = checkedRealm(request.argument(1));
-        SharedKey there = shared().inUse(request.argument(0));
+        SharedKey existingKey = shared().inUse(request.argument(0));
         // Existing runbooks run this command on each node in turn, so repeating the current secret must not rotate the
         // key again.
-        String done = there == null
+        String done = existingKey == null
                 ? rotated(request.argument(0))
-                : "new credentials are already issued with this key, which has epoch " + there.epoch();
+                : "new credentials are already issued with this key, which has epoch " + existingKey.epoch();
         return Confirmation.of(done + setRealm(realm));
     }
 

@@ -17,24 +17,24 @@ import org.trestle.turn.credentials.StaticUser;
 import org.trestle.turn.journal.TerminalEscaper;
 
 /** The output of {@code turn credentials list}. */
-record TurnCredentialsView(CredentialSnapshot book, String realm, Duration lifetime, boolean secrets) {
+record TurnCredentialsView(CredentialSnapshot credentials, String realm, Duration lifetime, boolean secrets) {
 
     /** A listed user or key, and whether its secret is shown. */
-    private record Item<T>(T what, boolean secret) {
+    private record Item<T>(T value, boolean secret) {
         @Nullable
         String secret(Function<T, String> of) {
-            return secret ? of.apply(what) : null;
+            return secret ? of.apply(value) : null;
         }
     }
 
     private static final Fields<Item<StaticUser>> USER = Fields.<Item<StaticUser>>of()
-            .with("name", Schema.TEXT, one -> one.what().name())
+            .with("name", Schema.TEXT, one -> one.value().name())
             .optional("password", Schema.TEXT, one -> one.secret(StaticUser::password));
 
     private static final Fields<Item<SharedKey>> KEY = Fields.<Item<SharedKey>>of()
-            .with("epoch", Schema.NUMBER, one -> one.what().epoch())
-            .with("valid", Schema.FLAG, one -> one.what().valid())
-            .with("made", Schema.TEXT, one -> one.what().created())
+            .with("epoch", Schema.NUMBER, one -> one.value().epoch())
+            .with("valid", Schema.FLAG, one -> one.value().valid())
+            .with("made", Schema.TEXT, one -> one.value().created())
             .optional("secret", Schema.TEXT, one -> one.secret(SharedKey::secret));
 
     private static final Fields<Map.Entry<String, Revocation>> REVOKED = Fields.<Map.Entry<String, Revocation>>of()
@@ -46,15 +46,15 @@ record TurnCredentialsView(CredentialSnapshot book, String realm, Duration lifet
             .with("realm", Schema.TEXT, TurnCredentialsView::realm)
             .with("lifetimeSeconds", Schema.NUMBER, all -> all.lifetime().toSeconds())
             .with("users", Schema.list(USER), all -> all.each(all.users()))
-            .with("keys", Schema.list(KEY), all -> all.each(all.book().keys()))
+            .with("keys", Schema.list(KEY), all -> all.each(all.credentials().keys()))
             .with(
                     "revoked",
                     Schema.list(REVOKED),
-                    all -> new TreeMap<>(all.book().revoked()).entrySet())
+                    all -> new TreeMap<>(all.credentials().revoked()).entrySet())
             .withText(TurnCredentialsView::text);
 
     private List<StaticUser> users() {
-        return book.users().values().stream()
+        return credentials.users().values().stream()
                 .sorted(Comparator.comparing(StaticUser::name))
                 .toList();
     }
@@ -66,7 +66,7 @@ record TurnCredentialsView(CredentialSnapshot book, String realm, Duration lifet
     private String text() {
         StringBuilder text = new StringBuilder();
         text.append("Realm: ").append(realm).append('\n');
-        text.append("Users:").append(book.users().isEmpty() ? " none\n" : "\n");
+        text.append("Users:").append(credentials.users().isEmpty() ? " none\n" : "\n");
         users().forEach(user -> text.append("  ")
                 .append(TerminalEscaper.of(user.name()))
                 .append(secrets ? "  " + user.password() : "")
@@ -74,8 +74,9 @@ record TurnCredentialsView(CredentialSnapshot book, String realm, Duration lifet
         text.append("Keys of time-limited credentials (")
                 .append(lifetime.toMinutes())
                 .append(" minutes):");
-        text.append(book.keys().isEmpty() ? " none\n" : "\n");
-        book.keys()
+        text.append(credentials.keys().isEmpty() ? " none\n" : "\n");
+        credentials
+                .keys()
                 .forEach(key -> text.append("  epoch ")
                         .append(key.epoch())
                         .append("  ")
@@ -84,8 +85,8 @@ record TurnCredentialsView(CredentialSnapshot book, String realm, Duration lifet
                         .append(key.created())
                         .append(secrets ? "  " + key.secret() : "")
                         .append('\n'));
-        text.append(book.revoked().isEmpty() ? "" : "Revoked:\n");
-        new TreeMap<>(book.revoked())
+        text.append(credentials.revoked().isEmpty() ? "" : "Revoked:\n");
+        new TreeMap<>(credentials.revoked())
                 .forEach((name, revocation) -> text.append("  ")
                         .append(TerminalEscaper.of(name))
                         .append("  generation ")

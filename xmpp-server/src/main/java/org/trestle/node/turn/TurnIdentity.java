@@ -42,16 +42,16 @@ public final class TurnIdentity {
     private final Supplier<Instant> clock;
     private final ServerKeys keys;
 
-    TurnIdentity(TurnService.Dependencies parts, TurnState state) throws PkiException {
-        this.fallback = parts.fallback();
-        this.clock = parts.timers()::now;
+    TurnIdentity(TurnService.Dependencies dependencies, TurnState state) throws PkiException {
+        this.fallback = dependencies.fallback();
+        this.clock = dependencies.timers()::now;
         this.source = new IdentitySource(new IdentitySource.Dependencies(
                 "the relay's",
                 "turn",
-                parts.files(),
-                parts.config().tls(),
+                dependencies.files(),
+                dependencies.config().tls(),
                 fallback::get,
-                CertificateValidator.of(parts.node()),
+                CertificateValidator.of(dependencies.node()),
                 clock));
         this.keys = new ServerKeys(source.read(state.certificate()));
     }

@@ -101,9 +101,9 @@ public final class TurnListenerCommands {
             change.apply(change.now().withName(""));
             return Confirmation.of("advertising a name of the certificate for TLS, if one resolves to this relay");
         }
-        String complaint = HostName.problem(word);
-        if (complaint != null) {
-            throw new ConsoleException("\"" + word + "\" " + complaint + "; nothing was changed");
+        String problem = HostName.problem(word);
+        if (problem != null) {
+            throw new ConsoleException("\"" + word + "\" " + problem + "; nothing was changed");
         }
         change.apply(change.now().withName(word));
         String advice = TlsNameAdvice.advice(turn.status());

@@ -86,10 +86,10 @@ public final class TurnOptions {
 
     private static @Nullable String name(Options options) throws ConfigurationException {
         String name = options.textOrNull(TURN + "name");
-        String complaint = name == null ? null : HostName.problem(name);
-        if (complaint != null) {
+        String problem = name == null ? null : HostName.problem(name);
+        if (problem != null) {
             throw options.invalid(
-                    TURN + "name", "the name of this host, such as turn1.example.com, or null; this " + complaint);
+                    TURN + "name", "the name of this host, such as turn1.example.com, or null; this " + problem);
         }
         return name;
     }

@@ -3,7 +3,7 @@ package org.trestle.node.turn;
 import java.util.List;
 import org.trestle.node.console.Fields;
 import org.trestle.node.console.Schema;
-import org.trestle.node.turn.ClusterRefusalQuery.NodeRefusal;
+import org.trestle.node.turn.RelayRefusalCollector.NodeRefusal;
 
 /** Formats the output of {@code turn refusals}. */
 final class TurnRefusalsView {

@@ -43,9 +43,9 @@ final class TurnRows {
         return decode(row, in -> {
             int epoch = in.readInt();
             String secret = in.readUTF();
-            Instant made = Instant.ofEpochSecond(in.readLong());
+            Instant createdAt = Instant.ofEpochSecond(in.readLong());
             long retired = in.readLong();
-            return new SharedKey(epoch, secret, made, retired < 0 ? null : Instant.ofEpochSecond(retired));
+            return new SharedKey(epoch, secret, createdAt, retired < 0 ? null : Instant.ofEpochSecond(retired));
         });
     }
 

@@ -39,13 +39,13 @@ public final class TurnService implements TurnControl {
     /** The default realm, used until the cluster has one. */
     public static final String REALM = "trestle";
 
-    private final Dependencies parts;
+    private final Dependencies dependencies;
     private final TurnConfig config;
     private final RelayEventLogger journal = new RelayEventLogger(System::currentTimeMillis);
     private final TurnIdentity identity;
-    private final RelayLauncher starts;
+    private final RelayLauncher launcher;
     private final RelayLifecycle relay;
-    private final RelayNameFinder found;
+    private final RelayNameFinder nameFinder;
     private final Subscription realms;
 
     /**
@@ -68,27 +68,30 @@ public final class TurnService implements TurnControl {
             RelayNameFinder.Resolver names,
             Timers timers) {}
 
-    public TurnService(Dependencies parts) throws PkiException {
-        this.parts = parts;
-        this.config = parts.config();
-        TurnState state = parts.changes().current().turn();
-        this.identity = new TurnIdentity(parts, state);
-        this.starts = new RelayLauncher(parts, identity, journal);
-        this.relay = new RelayLifecycle(parts, starts, identity, this::realm, state);
-        this.found = new RelayNameFinder(identity::names, this::planNow, parts.names(), parts.timers());
-        this.realms = parts.tables().watchRealm(() -> relay.later(relay::refresh));
+    public TurnService(Dependencies dependencies) throws PkiException {
+        this.dependencies = dependencies;
+        this.config = dependencies.config();
+        TurnState state = dependencies.changes().current().turn();
+        this.identity = new TurnIdentity(dependencies, state);
+        this.launcher = new RelayLauncher(dependencies, identity, journal);
+        this.relay = new RelayLifecycle(dependencies, launcher, identity, this::realm, state);
+        this.nameFinder =
+                new RelayNameFinder(identity::names, this::planNow, dependencies.names(), dependencies.timers());
+        this.realms = dependencies.tables().watchRealm(() -> relay.later(relay::refresh));
     }
 
     @Override
     public void begin() {
         relay.begin();
-        parts.relays()
+        dependencies
+                .relays()
                 .begin(
                         relay::relay,
                         relay.draining()::isDraining,
                         this::names,
-                        DirectRoutePlanner.resolve(parts.node().node().cluster().host()));
-        found.begin();
+                        DirectRoutePlanner.resolve(
+                                dependencies.node().node().cluster().host()));
+        nameFinder.begin();
     }
 
     private ClusterRelays.Names names() {
@@ -103,7 +106,7 @@ public final class TurnService implements TurnControl {
     private String tlsName() {
         String set =
                 relay.state().name() == null ? config.name() : relay.state().name();
-        return set == null || set.isEmpty() ? found.found() : set;
+        return set == null || set.isEmpty() ? nameFinder.found() : set;
     }
 
     private @Nullable RelayPlan planNow() {
@@ -113,18 +116,20 @@ public final class TurnService implements TurnControl {
 
     @Override
     public TurnState state() {
-        return parts.changes().current().turn();
+        return dependencies.changes().current().turn();
     }
 
     @Override
     public void change(TurnState after) throws ConsoleException {
-        parts.changes().runAndWait(() -> {
+        dependencies.changes().runAndWait(() -> {
             if (!after.equals(state())) {
-                parts.changes().saveAndApply(parts.changes().current().withTurn(after), () -> {
-                    relay.change(after);
-                    found.refresh();
-                    announce();
-                });
+                dependencies
+                        .changes()
+                        .saveAndApply(dependencies.changes().current().withTurn(after), () -> {
+                            relay.change(after);
+                            nameFinder.refresh();
+                            announce();
+                        });
             }
         });
     }
@@ -135,25 +140,27 @@ public final class TurnService implements TurnControl {
      */
     private void announce() {
         try {
-            RelayLauncher.await(parts.relays().changed());
-        } catch (ConsoleException late) {
-            log.debug("announcing the relay to the cluster failed; will retry: {}", late.getMessage());
+            RelayLauncher.await(dependencies.relays().changed());
+        } catch (ConsoleException failure) {
+            log.debug("announcing the relay to the cluster failed; will retry: {}", failure.getMessage());
         }
     }
 
     /** Applies a change of the node's certificates or the cluster's realm. */
     public void refresh() {
         relay.refresh();
-        found.refresh();
+        nameFinder.refresh();
     }
 
     /** Reloads the relay's certificate if its files have been renewed. The caller must hold the node's change lock. */
     public void renew() {
         NodeState.Certificate newer = identity.installRenewed(state());
-        parts.changes().runMonitored("relay-certificate-renewal", () -> {
+        dependencies.changes().runMonitored("relay-certificate-renewal", () -> {
             if (newer != null) {
                 TurnState after = state().withCertificate(newer);
-                parts.changes().saveAndApply(parts.changes().current().withTurn(after), () -> relay.change(after));
+                dependencies
+                        .changes()
+                        .saveAndApply(dependencies.changes().current().withTurn(after), () -> relay.change(after));
             }
         });
     }
@@ -162,11 +169,11 @@ public final class TurnService implements TurnControl {
     public void close() throws ConsoleException {
         relay.finish();
         realms.close();
-        found.close();
+        nameFinder.close();
         relay.shutdownExecutor();
-        parts.relays().close();
+        dependencies.relays().close();
         relay.close();
-        parts.tables().close();
+        dependencies.tables().close();
     }
 
     @Override
@@ -211,12 +218,12 @@ public final class TurnService implements TurnControl {
 
     @Override
     public TurnTables shared() {
-        return parts.tables();
+        return dependencies.tables();
     }
 
     @Override
     public String realm() {
-        String shared = parts.tables().realm();
+        String shared = dependencies.tables().realm();
         if (shared != null) {
             return shared;
         }
@@ -241,19 +248,20 @@ public final class TurnService implements TurnControl {
 
     @Override
     public List<ClusterRelays.KnownRelay> relays() {
-        return parts.relays().all();
+        return dependencies.relays().all();
     }
 
     @Override
-    public List<ClusterRelayProber.ProbeReport> probe(String from, String to, List<Protocol> ways)
+    public List<ClusterRelayProber.ProbeReport> probe(String from, String to, List<Protocol> transports)
             throws ConsoleException {
-        return new ClusterRelayProber(parts.relays(), parts.tables(), parts.timers()::now, new SecureRandom())
-                .run(from, to, ways);
+        return new ClusterRelayProber(
+                        dependencies.relays(), dependencies.tables(), dependencies.timers()::now, new SecureRandom())
+                .run(from, to, transports);
     }
 
     @Override
     public Instant now() {
-        return parts.timers().now();
+        return dependencies.timers().now();
     }
 
     @Override
@@ -289,7 +297,7 @@ public final class TurnService implements TurnControl {
 
     private @Nullable RelayPlan planOrNull() {
         try {
-            return starts.plan(relay.state());
+            return launcher.plan(relay.state());
         } catch (ConsoleException unusable) {
             return null;
         }
@@ -305,8 +313,8 @@ public final class TurnService implements TurnControl {
         if (!relay.enabled()) {
             return "TURN server not running (disabled; \"turn enable\" starts it)";
         }
-        String why = relay.failure();
-        return "TURN server not running" + (why == null ? "; \"turn enable\" starts it" : ": " + why);
+        String reason = relay.failure();
+        return "TURN server not running" + (reason == null ? "; \"turn enable\" starts it" : ": " + reason);
     }
 
     /** Takes over a connection that a shared port has accepted. Returns null if the relay is not running. */
@@ -317,16 +325,16 @@ public final class TurnService implements TurnControl {
 
     /** Returns the problems with the relay's certificate. Thread-safe. */
     public List<CertificateProblem> certificateProblems() {
-        List<CertificateProblem> found = new ArrayList<>(identity.problems());
+        List<CertificateProblem> nameFinder = new ArrayList<>(identity.problems());
         String advertised = tlsName();
         if (relay.relay() != null && !advertised.isEmpty() && !identity.now().covers(advertised)) {
-            found.add(new CertificateProblem(
+            nameFinder.add(new CertificateProblem(
                     CertificateProblem.Kind.NAME_MISSING,
                     advertised,
                     TlsNameAdvice.uncovered(identity.now().certificateFile(), advertised),
                     "\"turn certs <key> <crt>\" installs another one"));
         }
-        return found;
+        return nameFinder;
     }
 
     /** Returns the identity that the relay presents to TLS clients. */

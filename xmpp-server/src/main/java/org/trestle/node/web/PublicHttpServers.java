@@ -30,14 +30,15 @@ public final class PublicHttpServers {
      * @param keys the certificates of the published names
      * @param httpsPort returns the HTTPS port of the edge with the given name
      */
-    public PublicHttpServers(WebService.Parts parts, ServerKeys keys, ToIntFunction<@Nullable String> httpsPort)
+    public PublicHttpServers(
+            WebService.Dependencies dependencies, ServerKeys keys, ToIntFunction<@Nullable String> httpsPort)
             throws ConsoleException {
-        Supplier<SslContext> tls = WebService.tls(parts, keys);
-        List<HttpRoute> routes = new ArrayList<>(WebService.guestRoutes(parts));
-        routes.add(new GuestPageRoute(new PageRoute(parts.pages(), List.of(), parts.others())));
+        Supplier<SslContext> tls = WebService.tls(dependencies, keys);
+        List<HttpRoute> routes = new ArrayList<>(WebService.guestRoutes(dependencies));
+        routes.add(new GuestPageRoute(new PageRoute(dependencies.pages(), List.of(), dependencies.others())));
         secure = new HttpServer(new HttpServer.Settings(routes, tls, address -> false, HttpLimits.DEFAULT));
         plain = new HttpServer(new HttpServer.Settings(
-                List.of(parts.challenges(), new EdgeRedirectRoute(httpsPort)),
+                List.of(dependencies.challenges(), new EdgeRedirectRoute(httpsPort)),
                 tls,
                 address -> false,
                 HttpLimits.DEFAULT));

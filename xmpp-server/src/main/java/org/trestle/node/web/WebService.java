@@ -26,7 +26,7 @@ import org.trestle.net.http.HttpEvent;
 import org.trestle.net.http.HttpLimits;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpServer;
-import org.trestle.net.port.SharedLimits;
+import org.trestle.net.port.DetectionLimits;
 import org.trestle.net.port.SharedPort;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.console.ConsoleCommand;
@@ -76,7 +76,7 @@ public final class WebService {
      * @param others the nodes to which browsers fail over
      * @param challenges answers ACME HTTP-01 challenges
      */
-    public record Parts(
+    public record Dependencies(
             NodeConfig config,
             WebConfig web,
             EventLoopGroup loops,
@@ -100,65 +100,74 @@ public final class WebService {
             PageFiles pages,
             HandshakeGate gate) {}
 
-    public WebService(Parts parts) throws ConsoleException {
-        this.config = parts.config();
-        this.web = parts.web();
-        this.loops = parts.loops();
-        this.buffers = parts.buffers();
-        this.gate = parts.gate();
+    public WebService(Dependencies dependencies) throws ConsoleException {
+        this.config = dependencies.config();
+        this.web = dependencies.web();
+        this.loops = dependencies.loops();
+        this.buffers = dependencies.buffers();
+        this.gate = dependencies.gate();
         this.commandExecutor = new WebCommandExecutor(config.console());
         this.server = new HttpServer(new HttpServer.Settings(
-                routes(parts, commandExecutor), tls(parts, parts.keys()), web.httpProxies(), HttpLimits.DEFAULT));
+                routes(dependencies, commandExecutor),
+                tls(dependencies, dependencies.keys()),
+                web.httpProxies(),
+                HttpLimits.DEFAULT));
         this.plain = new HttpServer(new HttpServer.Settings(
-                List.of(parts.challenges(), new HttpsRedirectRoute(config.node().webPort())),
+                List.of(
+                        dependencies.challenges(),
+                        new HttpsRedirectRoute(config.node().webPort())),
                 server::tls,
                 web.httpProxies(),
                 HttpLimits.DEFAULT));
-        registerMetrics(parts.metrics());
+        registerMetrics(dependencies.metrics());
     }
 
     /** Returns all routes. The first route that matches a path handles the request. */
-    private static List<HttpRoute> routes(Parts parts, WebCommandExecutor commandExecutor) {
-        WebConfig web = parts.web();
-        List<HttpRoute> all = new ArrayList<>(guestRoutes(parts));
+    private static List<HttpRoute> routes(Dependencies dependencies, WebCommandExecutor commandExecutor) {
+        WebConfig web = dependencies.web();
+        List<HttpRoute> all = new ArrayList<>(guestRoutes(dependencies));
         all.addAll(List.of(
-                new HealthRoute(parts.serving(), parts.accepting(), parts.clustered()),
-                new LoginRoute(parts.administrators()),
-                new OpenApiRoute(parts.commands(), ApiV1OpenApiWriter::writePaths),
-                new CommandRoute(parts.commands(), parts.administrators(), commandExecutor),
-                new ApiV1Route(parts.apiV1(), parts.administrators(), commandExecutor),
+                new HealthRoute(dependencies.serving(), dependencies.accepting(), dependencies.clustered()),
+                new LoginRoute(dependencies.administrators()),
+                new OpenApiRoute(dependencies.commands(), ApiV1OpenApiWriter::writePaths),
+                new CommandRoute(dependencies.commands(), dependencies.administrators(), commandExecutor),
+                new ApiV1Route(dependencies.apiV1(), dependencies.administrators(), commandExecutor),
                 new MetricsRoute(
-                        parts.scraper(),
+                        dependencies.scraper(),
                         client -> web.monitors().stream().anyMatch(network -> network.contains(client)),
-                        parts.administrators()),
+                        dependencies.administrators()),
                 new RelayCheckRoute(
-                        parts.relays(), parts.administrators(), web.openRelayCheck(), parts.evidence()::isOutside),
-                parts.evidence(),
-                new PageRoute(parts.pages(), parts.commands(), parts.others())));
+                        dependencies.relays(),
+                        dependencies.administrators(),
+                        web.openRelayCheck(),
+                        dependencies.evidence()::isOutside),
+                dependencies.evidence(),
+                new PageRoute(dependencies.pages(), dependencies.commands(), dependencies.others())));
         return all;
     }
 
     /** Returns the routes that are also served to the internet through the edges. */
-    static List<HttpRoute> guestRoutes(Parts parts) {
-        WebConfig web = parts.web();
-        XmppConfig.Limits limits = parts.limits();
+    static List<HttpRoute> guestRoutes(Dependencies dependencies) {
+        WebConfig web = dependencies.web();
+        XmppConfig.Limits limits = dependencies.limits();
         return List.of(
                 new CrossOrigin(new HostMetaRoute(), web.origins()),
                 new CrossOrigin(
-                        new XmppWebSocketRoute(parts.xmpp()::web, limits.unauthenticated(), limits.stanza()),
+                        new XmppWebSocketRoute(dependencies.xmpp()::web, limits.unauthenticated(), limits.stanza()),
                         web.origins()),
                 new CrossOrigin(
-                        new BoshRoute(parts.xmpp()::web, limits.unauthenticated(), limits.stanza()), web.origins()),
-                parts.challenges(),
-                parts.evidence().identityRoute(),
-                parts.join());
+                        new BoshRoute(dependencies.xmpp()::web, limits.unauthenticated(), limits.stanza()),
+                        web.origins()),
+                dependencies.challenges(),
+                dependencies.evidence().identityRoute(),
+                dependencies.join());
     }
 
-    static Supplier<SslContext> tls(Parts parts, ServerKeys keys) throws ConsoleException {
+    static Supplier<SslContext> tls(Dependencies dependencies, ServerKeys keys) throws ConsoleException {
         try {
             return new PortTls(
                     keys,
-                    parts.config().tlsProvider(),
+                    dependencies.config().tlsProvider(),
                     provider -> ServerTls.context(keys, List.of(), provider, HttpServer.ALPN));
         } catch (SSLException unusable) {
             throw new ConsoleException(
@@ -199,7 +208,7 @@ public final class WebService {
                 List.of(served),
                 option,
                 web.balancers().rules(List.of(), web.proxies()),
-                SharedLimits.DEFAULT.withGate(gate),
+                DetectionLimits.DEFAULT.withGate(gate),
                 buffers);
         for (InetAddress address :
                 ListenAddresses.of(List.of(config.listen().address())).addresses()) {

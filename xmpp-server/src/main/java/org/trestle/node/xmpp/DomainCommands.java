@@ -178,9 +178,9 @@ public final class DomainCommands implements Capability {
     }
 
     /** Returns the name of one of the domain's certificate files, or null if it has none. */
-    private static @Nullable String file(HostedDomain domain, Fields.Getter<HostedDomain.Identity, NamedPem> which) {
+    private static @Nullable String file(HostedDomain domain, Fields.Getter<HostedDomain.Identity, NamedPem> getter) {
         HostedDomain.Identity identity = domain.identity();
-        NamedPem file = identity == null ? null : which.of(identity);
+        NamedPem file = identity == null ? null : getter.of(identity);
         return file == null ? null : file.name();
     }
 

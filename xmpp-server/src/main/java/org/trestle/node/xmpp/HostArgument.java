@@ -42,9 +42,9 @@ final class HostArgument {
         return address;
     }
 
-    private static ConsoleException invalidHost(String text, @Nullable String why) {
+    private static ConsoleException invalidHost(String text, @Nullable String reason) {
         return new ConsoleException(
                 "\"" + text + "\" is not a host such as xmpp2.example.com, xmpp2.example.com:5224 or [2001:db8::2]:5222"
-                        + (why == null ? "" : ": " + why));
+                        + (reason == null ? "" : ": " + reason));
     }
 }

@@ -24,13 +24,13 @@ public final class MucServiceCommands {
     private static final Fields<Usage> SERVICE = Fields.<Usage>of()
             .with("domain", Schema.TEXT, Usage::domain)
             .with("rooms", Schema.NUMBER, use -> (long) use.rooms())
-            .with("people", Schema.NUMBER, use -> (long) use.people());
+            .with("people", Schema.NUMBER, use -> (long) use.occupants());
 
     private static final Fields<List<Usage>> SERVICES = Fields.lines(
             "services",
             SERVICE,
-            use -> use.domain() + ": " + use.rooms() + (use.rooms() == 1 ? " room, " : " rooms, ") + use.people()
-                    + (use.people() == 1 ? " occupant" : " occupants"),
+            use -> use.domain() + ": " + use.rooms() + (use.rooms() == 1 ? " room, " : " rooms, ") + use.occupants()
+                    + (use.occupants() == 1 ? " occupant" : " occupants"),
             "no MUC services; add one with \"xmpp muc add <domain>\"");
 
     private final Cluster cluster;

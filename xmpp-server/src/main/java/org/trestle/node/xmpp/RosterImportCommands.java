@@ -67,24 +67,24 @@ public final class RosterImportCommands {
 
     private ImportResult importAll(Request request) throws ConsoleException, IOException {
         ReadBarrier.await(cluster, request);
-        CsvTable sheet = CsvTable.read(request.terminal().file(request.argument(0)), List.of(ColumnNames.ADDRESS));
+        CsvTable table = CsvTable.read(request.terminal().file(request.argument(0)), List.of(ColumnNames.ADDRESS));
         Map<BareJid, Set<BareJid>> wanted = new LinkedHashMap<>();
         List<String> errors = new ArrayList<>();
-        for (CsvRow row : sheet.rows()) {
-            String problem = read(sheet, row, wanted);
+        for (CsvRow row : table.rows()) {
+            String problem = read(table, row, wanted);
             if (problem != null) {
                 errors.add("line " + row.line() + ": " + problem);
             }
         }
-        if (sheet.rows().isEmpty()) {
+        if (table.rows().isEmpty()) {
             throw new ConsoleException(
                     "nothing was imported: the file contains no users; expected lines of the form jid,contact");
         }
         int failed = 0;
         RosterImport rosters = new RosterImport(cluster.tables());
         Map<BareJid, String> overLimit = rosters.withoutCrowded(wanted);
-        overLimit.forEach(
-                (jid, why) -> errors.add(jid + " was skipped, and was not added to its contacts' rosters: " + why));
+        overLimit.forEach((jid, reason) ->
+                errors.add(jid + " was skipped, and was not added to its contacts' rosters: " + reason));
         List<Map.Entry<BareJid, Set<BareJid>>> all = List.copyOf(wanted.entrySet());
         ProgressReporter progress = new ProgressReporter(request, "users");
         for (int from = 0; from < all.size(); from += MAX_ROSTERS_IN_FLIGHT) {
@@ -106,19 +106,19 @@ public final class RosterImportCommands {
      * Adds the subscriptions of one line in both directions and returns null, or adds nothing and returns an error. The
      * error never quotes the line, because the operator may have given the password file by mistake.
      */
-    private @Nullable String read(CsvTable sheet, CsvRow row, Map<BareJid, Set<BareJid>> wanted) {
+    private @Nullable String read(CsvTable table, CsvRow row, Map<BareJid, Set<BareJid>> wanted) {
         if (row.error() != null) {
             return row.error();
         }
         int first = Math.max(
                 0,
-                sheet.columnNamed("jid"::equals) >= 0
-                        ? sheet.columnNamed("jid"::equals)
-                        : sheet.columnNamed(ColumnNames.ADDRESS::contains));
+                table.columnNamed("jid"::equals) >= 0
+                        ? table.columnNamed("jid"::equals)
+                        : table.columnNamed(ColumnNames.ADDRESS::contains));
         BareJid account = null;
         List<BareJid> contacts = new ArrayList<>();
         for (int column = 0; column < row.fields().size(); column++) {
-            if (row.field(column).isEmpty() || (column != first && !isContact(sheet, column))) {
+            if (row.field(column).isEmpty() || (column != first && !isContact(table, column))) {
                 continue;
             }
             if (!(Jid.parse(TextDecoder.trim(row.field(column))) instanceof BareJid jid)) {
@@ -149,10 +149,10 @@ public final class RosterImportCommands {
      * Returns whether a column holds a contact. If the header names contact columns, these and any columns beyond the
      * header do; otherwise all columns do.
      */
-    private static boolean isContact(CsvTable sheet, int column) {
-        return sheet.columnNamed(RosterImportCommands::contact) < 0
-                || column >= sheet.heading().size()
-                || contact(sheet.heading().get(column));
+    private static boolean isContact(CsvTable table, int column) {
+        return table.columnNamed(RosterImportCommands::contact) < 0
+                || column >= table.heading().size()
+                || contact(table.heading().get(column));
     }
 
     private static boolean contact(String name) {

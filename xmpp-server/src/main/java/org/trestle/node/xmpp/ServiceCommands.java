@@ -120,8 +120,8 @@ public final class ServiceCommands {
             if (new URI(address).isAbsolute()) {
                 return;
             }
-        } catch (URISyntaxException none) {
-            throw new ConsoleException(notAnAddress(address), none);
+        } catch (URISyntaxException failure) {
+            throw new ConsoleException(notAnAddress(address), failure);
         }
         throw new ConsoleException(notAnAddress(address));
     }

@@ -2,7 +2,7 @@ package org.trestle.node.xmpp;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.node.cluster.ServiceSwitch;
+import org.trestle.node.cluster.XmppServiceToggle;
 import org.trestle.node.settings.NodeState;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.server.DrainProgress;
@@ -12,7 +12,7 @@ import org.trestle.xmpp.server.RedirectTargets;
  * The interface through which commands inspect and control XMPP on this node. All methods may block and must not be
  * called on an event loop.
  */
-public interface XmppControl extends ServiceSwitch {
+public interface XmppControl extends XmppServiceToggle {
 
     /** Starts XMPP if it is enabled, and keeps the node's certificates up to date from then on. */
     void start() throws ConsoleException;

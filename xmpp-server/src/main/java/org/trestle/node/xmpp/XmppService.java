@@ -212,12 +212,12 @@ public final class XmppService {
     }
 
     private String statusText(NodeState state, SharedSettings settings, BooleanSupplier quorum) {
-        String why = failure;
+        String reason = failure;
         if (!state.enabled()) {
             return "XMPP server not running (disabled; \"xmpp enable\" starts it)";
         }
         if (!running()) {
-            return "XMPP server not running" + (why == null ? "" : ": " + why);
+            return "XMPP server not running" + (reason == null ? "" : ": " + reason);
         }
         if (!quorum.getAsBoolean()) {
             return "XMPP server running, but it refuses logins: this node has no quorum (\"xmpp cluster " + "status\")";

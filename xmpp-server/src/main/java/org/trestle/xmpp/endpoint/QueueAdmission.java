@@ -53,7 +53,7 @@ public final class QueueAdmission {
      */
     private final long minCost;
 
-    private @Nullable AnonymousShares shares;
+    private @Nullable AnonymousQueueUsage shares;
 
     QueueAdmission(Endpoint endpoint, EndpointMemory memory, CongestionTracker congestion, EndpointContext context) {
         this.endpoint = endpoint;
@@ -188,7 +188,7 @@ public final class QueueAdmission {
             return true;
         }
         expireShares();
-        AnonymousShares tracked = shares == null ? new AnonymousShares() : shares;
+        AnonymousQueueUsage tracked = shares == null ? new AnonymousQueueUsage() : shares;
         long cost = Math.max(stanza.footprint(), minCost);
         long own = tracked.of(sender) + cost;
         boolean hasSmallShare = own <= queueLimit / MODEST_SENDER_DIVISOR;
@@ -207,7 +207,7 @@ public final class QueueAdmission {
      * sender is checked, and about once a second.
      */
     void expireShares() {
-        AnonymousShares tracked = shares;
+        AnonymousQueueUsage tracked = shares;
         // The senders' usage is not reduced while the peer is slow, because a sender could otherwise keep the peer slow
         // until it is disconnected.
         if (tracked != null && !congestion.isSlow()) {

@@ -25,7 +25,7 @@ public sealed interface AdHocStep {
      *
      * @param last whether submitting this form completes the command
      */
-    record Question(DataForm form, boolean last, Continuation then) implements AdHocStep {}
+    record FormRequest(DataForm form, boolean last, Continuation then) implements AdHocStep {}
 
     /**
      * The command has ended.
@@ -45,15 +45,15 @@ public sealed interface AdHocStep {
 
     /** Requests the final form of the command. */
     static CompletionStage<AdHocStep> ask(DataForm form, Continuation then) {
-        return CompletableFuture.completedFuture(new Question(form, true, then));
+        return CompletableFuture.completedFuture(new FormRequest(form, true, then));
     }
 
     /** Rejects the submitted values with {@code bad-request} and {@code bad-payload}. */
-    static CompletionStage<AdHocStep> badPayload(String why) {
+    static CompletionStage<AdHocStep> badPayload(String reason) {
         return refused(new StanzaError(
                 StanzaError.Type.MODIFY,
                 Condition.BAD_REQUEST,
-                why,
+                reason,
                 Element.of("bad-payload", COMMANDS).build()));
     }
 

@@ -66,8 +66,8 @@ public final class DiscoRegistry {
     }
 
     /** Adds items to the server. The function is called with the queried domain for each request. */
-    public void items(Function<String, List<DiscoInfo.Item>> belonging) {
-        items.add(belonging);
+    public void items(Function<String, List<DiscoInfo.Item>> itemsOfDomain) {
+        items.add(itemsOfDomain);
     }
 
     /** Returns the current information of the server. It is complete once all features are installed. */
@@ -96,9 +96,9 @@ public final class DiscoRegistry {
     }
 
     /** Returns the first non-null answer of a node provider, or null if none knows the node. */
-    public <T> @Nullable T ask(Function<DiscoNodeProvider, @Nullable T> question) {
+    public <T> @Nullable T ask(Function<DiscoNodeProvider, @Nullable T> query) {
         for (DiscoNodeProvider node : nodes) {
-            T answer = question.apply(node);
+            T answer = query.apply(node);
             if (answer != null) {
                 return answer;
             }

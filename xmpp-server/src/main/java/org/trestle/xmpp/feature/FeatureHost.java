@@ -39,7 +39,7 @@ public final class FeatureHost implements LocalServices, StreamFeatures, Feature
 
     private record Nonza(String name, String namespace) {}
 
-    private final FeatureServices site;
+    private final FeatureServices featureServices;
     private final RouteHooks hooks;
     private final StanzaRouter router;
     private final Supplier<List<String>> components;
@@ -63,12 +63,12 @@ public final class FeatureHost implements LocalServices, StreamFeatures, Feature
     /** Installs the features in order. */
     public FeatureHost(
             List<Feature> features,
-            FeatureServices site,
+            FeatureServices featureServices,
             RouteHooks hooks,
             StanzaRouter router,
             Supplier<List<String>> components,
             Product product) {
-        this.site = site;
+        this.featureServices = featureServices;
         this.hooks = hooks;
         this.router = router;
         this.components = components;
@@ -119,7 +119,7 @@ public final class FeatureHost implements LocalServices, StreamFeatures, Feature
         if (chosen == null) {
             throw new IllegalStateException("no feature has installed presence rules");
         }
-        return new HookedPresence(chosen, hooks, router, available);
+        return new HookedPresenceRules(chosen, hooks, router, available);
     }
 
     @Override
@@ -250,7 +250,7 @@ public final class FeatureHost implements LocalServices, StreamFeatures, Feature
 
     @Override
     public FeatureServices services() {
-        return site;
+        return featureServices;
     }
 
     @Override

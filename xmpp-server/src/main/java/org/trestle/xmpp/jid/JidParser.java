@@ -149,31 +149,31 @@ final class JidParser {
                 || c == '_';
     }
 
-    private static String enforced(UnaryOperator<String> preparation, String part, String what) {
+    private static String enforced(UnaryOperator<String> preparation, String part, String partName) {
         String enforced;
         try {
             enforced = preparation.apply(part);
         } catch (IllegalArgumentException notAllowed) {
-            throw illegal(what, String.valueOf(notAllowed.getMessage()));
+            throw illegal(partName, String.valueOf(notAllowed.getMessage()));
         }
-        requireLength(enforced, what);
+        requireLength(enforced, partName);
         return enforced;
     }
 
-    private static void requireLength(String part, String what) {
+    private static void requireLength(String part, String partName) {
         if (part.isEmpty()) {
-            throw illegal(what, "it is empty");
+            throw illegal(partName, "it is empty");
         }
         // UTF-8 needs between one and three bytes per char, so most strings need not be encoded.
         if (part.length() * 3 > Jid.MAX_PART_BYTES
                 && (part.length() > Jid.MAX_PART_BYTES
                         || part.getBytes(StandardCharsets.UTF_8).length > Jid.MAX_PART_BYTES)) {
-            throw illegal(what, "it has more than " + Jid.MAX_PART_BYTES + " bytes");
+            throw illegal(partName, "it has more than " + Jid.MAX_PART_BYTES + " bytes");
         }
     }
 
-    static IllegalArgumentException illegal(String what, String why) {
-        return new IllegalArgumentException("not a JID: the " + what + " is not legal, " + why);
+    static IllegalArgumentException illegal(String partName, String reason) {
+        return new IllegalArgumentException("not a JID: the " + partName + " is not legal, " + reason);
     }
 
     private static String name(char c) {

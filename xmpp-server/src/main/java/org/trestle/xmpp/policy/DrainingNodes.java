@@ -39,7 +39,7 @@ public final class DrainingNodes {
     private static Instant since(Row row) {
         try {
             return FORMAT.read(row.value(), in -> Instant.ofEpochSecond(in.readLong()));
-        } catch (UnreadableException newer) {
+        } catch (UnreadableException failure) {
             return Instant.EPOCH; // The row's existence still shows that the node is draining.
         }
     }

@@ -21,7 +21,7 @@ import org.trestle.xmpp.route.bus.StanzaDropReason;
 import org.trestle.xmpp.route.component.ComponentRouter;
 import org.trestle.xmpp.route.delivery.PresenceTracker;
 import org.trestle.xmpp.route.delivery.RemoteBackpressure;
-import org.trestle.xmpp.route.delivery.RouterParts;
+import org.trestle.xmpp.route.delivery.RouterDependencies;
 import org.trestle.xmpp.route.delivery.StanzaDispatcher;
 import org.trestle.xmpp.stanza.Stanza;
 
@@ -30,7 +30,7 @@ import org.trestle.xmpp.stanza.Stanza;
  * frame.
  */
 final class FrameDispatcher {
-    private final RouterParts parts;
+    private final RouterDependencies dependencies;
     private final BusLink link;
     private final Consumer<Envelope> router;
     private final StanzaDispatcher delivery;
@@ -41,7 +41,7 @@ final class FrameDispatcher {
     private final RouteMeters meters;
 
     FrameDispatcher(
-            RouterParts parts,
+            RouterDependencies dependencies,
             BusLink link,
             Consumer<Envelope> router,
             StanzaDispatcher delivery,
@@ -50,7 +50,7 @@ final class FrameDispatcher {
             RemoteBackpressure backpressure,
             BiConsumer<NodeId, ByteBuf> replication,
             RouteMeters meters) {
-        this.parts = parts;
+        this.dependencies = dependencies;
         this.link = link;
         this.router = router;
         this.delivery = delivery;
@@ -119,7 +119,7 @@ final class FrameDispatcher {
 
     private Priority priorityOf(Frame.RoutedStanza routed) {
         Priority sender =
-                routed.sender() == null ? parts.priorities().ofUnknownSender(routed.stanza()) : routed.sender();
+                routed.sender() == null ? dependencies.priorities().ofUnknownSender(routed.stanza()) : routed.sender();
         return sender == null ? Priority.RESERVED : sender;
     }
 
@@ -132,6 +132,6 @@ final class FrameDispatcher {
         if (from == null) {
             throw new IllegalArgumentException("a stanza on the bus must have a sender");
         }
-        return parts.domains().test(from.domain()) ? from : Jid.of(from.domain());
+        return dependencies.domains().test(from.domain()) ? from : Jid.of(from.domain());
     }
 }

@@ -30,7 +30,7 @@ import org.trestle.xmpp.route.delivery.FailoverRouter;
 import org.trestle.xmpp.route.delivery.PresenceTracker;
 import org.trestle.xmpp.route.delivery.RemoteBackpressure;
 import org.trestle.xmpp.route.delivery.ReturnedStanzaHandler;
-import org.trestle.xmpp.route.delivery.RouterParts;
+import org.trestle.xmpp.route.delivery.RouterDependencies;
 import org.trestle.xmpp.route.delivery.StanzaBouncer;
 import org.trestle.xmpp.route.delivery.StanzaDispatcher;
 import org.trestle.xmpp.route.delivery.UndeliveredStanzaPolicy;
@@ -48,7 +48,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
  * loop, takes no locks, and does not parse payloads.
  */
 public final class Router implements StanzaRouter {
-    private final RouterParts parts;
+    private final RouterDependencies dependencies;
     private final Directory directory;
 
     private final DomainClassifier domainClassifier;
@@ -76,23 +76,24 @@ public final class Router implements StanzaRouter {
      * @param services handles the stanzas that the server answers itself
      * @param hooks the routing hooks of the features
      */
-    public Router(RouterParts parts, Predicate<String> isComponent, LocalServices services, RouteHooks hooks) {
-        this.parts = parts;
-        directory = parts.cluster().directory();
-        LocalDomains domains = parts.domains();
+    public Router(
+            RouterDependencies dependencies, Predicate<String> isComponent, LocalServices services, RouteHooks hooks) {
+        this.dependencies = dependencies;
+        directory = dependencies.cluster().directory();
+        LocalDomains domains = dependencies.domains();
         this.hooks = hooks;
         this.services = services;
         domainClassifier = new DomainClassifier(domains, directory, isComponent, services.domains()::serves);
-        meters = new RouteMeters(parts.registry());
+        meters = new RouteMeters(dependencies.registry());
         bounces = new StanzaBouncer(reply -> dispatch(new Envelope(reply, null, 0), null), meters);
-        link = new BusLink(parts.cluster().bus(), domains, meters);
-        presenceTracker = new PresenceTracker(parts, link, meters);
+        link = new BusLink(dependencies.cluster().bus(), domains, meters);
+        presenceTracker = new PresenceTracker(dependencies, link, meters);
 
         FailoverBuffer failoverBuffer = new FailoverBuffer(
                 directory,
-                parts.cluster().bus(),
-                parts.memory(),
-                parts.endpoints()::isExpected,
+                dependencies.cluster().bus(),
+                dependencies.memory(),
+                dependencies.endpoints()::isExpected,
                 new FailoverBuffer.Listener() {
                     @Override
                     public void deliver(Binding to, RecipientMode recipient, Envelope envelope) {
@@ -106,7 +107,8 @@ public final class Router implements StanzaRouter {
                         delivery.endpointEnded(session, recipient, envelope);
                     }
                 });
-        delivery = new StanzaDispatcher(parts, failoverBuffer, link, presenceTracker, bounces, meters, this::dispatch);
+        delivery = new StanzaDispatcher(
+                dependencies, failoverBuffer, link, presenceTracker, bounces, meters, this::dispatch);
         carbons = new CarbonRouting(directory, hooks, delivery);
         bareJidRouting = new BareJidRouting(directory, delivery, carbons, hooks, services, bounces, meters);
         presenceTracker.setUnavailableSender((endpoint, unavailable) -> {
@@ -115,27 +117,27 @@ public final class Router implements StanzaRouter {
             }
         });
         UndeliveredStanzaPolicy undelivered = new UndeliveredStanzaPolicy(directory, bounces, meters);
-        components = new ComponentRouter(parts, link, delivery, bounces, meters, this::handleUnknownOutcome);
+        components = new ComponentRouter(dependencies, link, delivery, bounces, meters, this::handleUnknownOutcome);
         returnedStanzas = new ReturnedStanzaHandler(
                 directory, domains, delivery, undelivered, bounces, meters, this::dispatch, components::isOwn);
         failover = new FailoverRouter(failoverBuffer, presenceTracker, link, undelivered, this::dispatch, meters);
         subscription = directory.listen(presenceTracker);
         bufferSubscription = directory.listen(failoverBuffer);
-        parts.endpoints().onRemoved(presenceTracker::onEndpointRemoved);
-        bus = parts.cluster().bus();
+        dependencies.endpoints().onRemoved(presenceTracker::onEndpointRemoved);
+        bus = dependencies.cluster().bus();
         bus.onReturned(returnedStanzas::returned);
     }
 
     /** Starts receiving frames from other nodes. {@code replication} gets the records of each replication frame. */
     public void receiveFrames(BiConsumer<NodeId, ByteBuf> replication) {
         new FrameDispatcher(
-                        parts,
+                        dependencies,
                         link,
                         envelope -> dispatch(envelope, null),
                         delivery,
                         components,
                         presenceTracker,
-                        new RemoteBackpressure(parts),
+                        new RemoteBackpressure(dependencies),
                         replication,
                         meters)
                 .start(bus);

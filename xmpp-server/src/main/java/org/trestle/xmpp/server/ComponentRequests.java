@@ -29,7 +29,7 @@ final class ComponentRequests {
     /** The maximum number of outstanding requests. */
     static final int MAX_PENDING_REQUESTS = 1000;
 
-    private record PendingRequest(Jid asked, CompletableFuture<Iq> answer) {}
+    private record PendingRequest(Jid queried, CompletableFuture<Iq> answer) {}
 
     private final StanzaRouter router;
     private final Timers timers;
@@ -70,9 +70,9 @@ final class ComponentRequests {
 
     /** Completes the matching request, if the response is from the component that was queried. */
     void onResponse(Iq iq) {
-        PendingRequest asked = pending.get(iq.id());
-        if (asked != null && asked.asked.equals(iq.from())) {
-            asked.answer.complete(iq);
+        PendingRequest queried = pending.get(iq.id());
+        if (queried != null && queried.queried.equals(iq.from())) {
+            queried.answer.complete(iq);
         }
     }
 }

@@ -39,7 +39,7 @@ import org.trestle.xmpp.replication.FailoverCoordinator;
 import org.trestle.xmpp.replication.SessionReplicator;
 import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.route.Router;
-import org.trestle.xmpp.route.delivery.RouterParts;
+import org.trestle.xmpp.route.delivery.RouterDependencies;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.SessionContext;
 import org.trestle.xmpp.session.Sessions;
@@ -71,7 +71,7 @@ final class ServerCore {
      * @param services the external services (XEP-0215)
      * @param logins the listener for logins
      */
-    record Parts(
+    record Dependencies(
             Cluster cluster,
             SaslMechanisms mechanisms,
             Accounts accounts,
@@ -85,7 +85,7 @@ final class ServerCore {
             LoginListener logins) {
 
         /** Uses no external services and no login listener. */
-        Parts(
+        Dependencies(
                 Cluster cluster,
                 SaslMechanisms mechanisms,
                 Accounts accounts,
@@ -118,7 +118,7 @@ final class ServerCore {
     private final PendingUnbinds unbinds;
     private final FeatureHost features;
     private final GuestExpiry guests;
-    private final GuestSessions guestSessions;
+    private final GuestSessionCounter guestSessions;
     private final SessionMemory memory;
     private final Router router;
     private final FailoverCoordinator failover;
@@ -132,57 +132,71 @@ final class ServerCore {
     private volatile boolean open = true;
     private volatile Timers.@Nullable Timer tickTimer;
 
-    ServerCore(Parts parts) {
-        this(parts, parts.cluster().bus()::loop);
+    ServerCore(Dependencies dependencies) {
+        this(dependencies, dependencies.cluster().bus()::loop);
     }
 
     /** @param loops chooses the event loop of a session that arrives without a connection */
-    ServerCore(Parts parts, Supplier<? extends EventExecutor> loops) {
-        cluster = parts.cluster();
-        timers = parts.timers();
+    ServerCore(Dependencies dependencies, Supplier<? extends EventExecutor> loops) {
+        cluster = dependencies.cluster();
+        timers = dependencies.timers();
         directory = cluster.directory();
-        domains = new LocalDomains(cluster.tables(), parts.domains());
-        guests = new GuestExpiry(cluster, timers, parts.registry());
-        guestSessions = new GuestSessions(cluster, parts.accounts());
+        domains = new LocalDomains(cluster.tables(), dependencies.domains());
+        guests = new GuestExpiry(cluster, timers, dependencies.registry());
+        guestSessions = new GuestSessionCounter(cluster, dependencies.accounts());
         unbinds = new PendingUnbinds(cluster::serving);
-        ComponentNames names = new ComponentNames(parts.callBridges(), domains);
+        ComponentNames names = new ComponentNames(dependencies.callBridges(), domains);
         connected = () -> names.connected(cluster.directory());
         FeatureServices services = new FeatureServices(
                 cluster,
-                parts.accounts(),
-                parts.callBridges(),
+                dependencies.accounts(),
+                dependencies.callBridges(),
                 domains,
                 endpoints,
-                parts.limits(),
-                parts.services(),
+                dependencies.limits(),
+                dependencies.services(),
                 timers,
-                parts.registry());
+                dependencies.registry());
         RouteHooks hooks = new RouteHooks();
-        features = new FeatureHost(Features.all(), services, hooks, new DeferredRouter(), connected, parts.product());
+        features = new FeatureHost(
+                Features.all(), services, hooks, new DeferredRouter(), connected, dependencies.product());
         PeerPriorities priorities =
-                new PeerPriorities(parts.accounts(), domains, names::isComponent, features::isInfrastructure);
-        memory = new SessionMemory(parts.limits(), endpoints, parts.registry());
+                new PeerPriorities(dependencies.accounts(), domains, names::isComponent, features::isInfrastructure);
+        memory = new SessionMemory(dependencies.limits(), endpoints, dependencies.registry());
         router = new Router(
-                new RouterParts(cluster, domains, endpoints, parts.limits(), priorities, memory, parts.registry()),
+                new RouterDependencies(
+                        cluster,
+                        domains,
+                        endpoints,
+                        dependencies.limits(),
+                        priorities,
+                        memory,
+                        dependencies.registry()),
                 names::isComponent,
                 features,
                 hooks);
         SessionReplicator replicator = new SessionReplicator(
-                cluster, endpoints, router.failover(), timers, parts.limits().management(), memory, priorities);
+                cluster,
+                endpoints,
+                router.failover(),
+                timers,
+                dependencies.limits().management(),
+                memory,
+                priorities);
         router.receiveFrames(replicator::receive);
         requests = new ComponentRequests(router, timers);
         features.iqResponses(ComponentRequests.PREFIX, requests::onResponse);
         EndpointContext context = new EndpointContext(
                 router,
-                parts.limits(),
+                dependencies.limits(),
                 timers,
-                new SessionMeters(parts.registry()),
-                parts.logins(),
+                new SessionMeters(dependencies.registry()),
+                dependencies.logins(),
                 replicator,
                 priorities,
                 memory);
         ResumptionHistory history =
-                new ResumptionHistory(parts.limits().management().remembered());
+                new ResumptionHistory(dependencies.limits().management().remembered());
         StreamManagers streamManagers = new StreamManagers(
                 context,
                 router.failover(),
@@ -192,17 +206,17 @@ final class ServerCore {
                 replicator::newWriter);
         SessionContext sessionContext = new SessionContext(
                 context, router.failover(), features.rules(), features::nonza, streamManagers::create);
-        sessions = new Sessions(cluster, endpoints, unbinds, sessionContext, features, parts.registry());
+        sessions = new Sessions(cluster, endpoints, unbinds, sessionContext, features, dependencies.registry());
         failover = new FailoverCoordinator(cluster, sessions, endpoints, replicator, FENCED);
         clientHost = new ClientStreamHost(
                 cluster,
                 sessions,
                 endpoints,
-                parts.mechanisms(),
+                dependencies.mechanisms(),
                 domains,
                 features,
                 new ResumeHandler(cluster, sessions, endpoints, history, failover.remoteResumption()),
-                parts.registry());
+                dependencies.registry());
         components = new Components(cluster, names, endpoints, unbinds, context, router.componentDelivery());
         drainer = new StreamDrainer(cluster, timers, endpoints, sessions, failover.newHandover(loops), replicator);
         domains.onRemoved(this::onDomainRemoved);
@@ -260,7 +274,7 @@ final class ServerCore {
         return sessions;
     }
 
-    GuestSessions guestSessions() {
+    GuestSessionCounter guestSessions() {
         return guestSessions;
     }
 

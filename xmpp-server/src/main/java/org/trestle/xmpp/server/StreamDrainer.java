@@ -261,9 +261,9 @@ final class StreamDrainer {
         return !handover.isInProgress() && (left == 0 || handover.isRefusedByAll());
     }
 
-    private int count(Predicate<ClientSession> which) {
+    private int count(Predicate<ClientSession> filter) {
         return (int) endpoints.all().stream()
-                .filter(endpoint -> endpoint instanceof ClientSession session && which.test(session))
+                .filter(endpoint -> endpoint instanceof ClientSession session && filter.test(session))
                 .count();
     }
 

@@ -67,12 +67,12 @@ public final class XmppServer {
     private final ConnectionGate gate;
     private final Subscription serving;
 
-    private XmppServer(ServerCore.Parts parts, XmppSettings settings, EventLoopGroup loops) {
-        this.cluster = parts.cluster();
-        this.timers = parts.timers();
-        this.registry = parts.registry();
+    private XmppServer(ServerCore.Dependencies dependencies, XmppSettings settings, EventLoopGroup loops) {
+        this.cluster = dependencies.cluster();
+        this.timers = dependencies.timers();
+        this.registry = dependencies.registry();
         this.streams = new StreamMeters(registry);
-        this.core = new ServerCore(parts, loops::next);
+        this.core = new ServerCore(dependencies, loops::next);
         this.adopted = ClientListener.withoutPort(settings.client(), settings.clientTls(), core.clientHost());
         this.web = new WebStreams(loops, settings.client(), core.clientHost());
         Sessions sessions = core.sessions();
@@ -82,7 +82,7 @@ public final class XmppServer {
         streams.add("client", "web", web.endpoint());
         meters.add(
                 Gauge.builder("xmpp.sessions", core.sessions(), Sessions::size).register(registry));
-        meters.add(Gauge.builder("xmpp.sessions.guests", core.guestSessions(), GuestSessions::size)
+        meters.add(Gauge.builder("xmpp.sessions.guests", core.guestSessions(), GuestSessionCounter::size)
                 .register(registry));
         meters.add(Gauge.builder("xmpp.components", core.components(), Components::size)
                 .register(registry));
@@ -114,7 +114,7 @@ public final class XmppServer {
             Timers timers,
             MeterRegistry registry) {
         XmppServer server = new XmppServer(
-                new ServerCore.Parts(
+                new ServerCore.Dependencies(
                         cluster,
                         mechanisms,
                         accounts,

@@ -98,9 +98,9 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
         if (!resume || limits.resumption().isZero()) {
             return new Enabled(null, 0);
         }
-        Duration asked = Duration.ofSeconds(seconds);
+        Duration requestedTimeout = Duration.ofSeconds(seconds);
         Duration limit = shared.maxResumptionTime(session.address().bareJid());
-        timeout = seconds == 0 || asked.compareTo(limit) > 0 ? limit : asked;
+        timeout = seconds == 0 || requestedTimeout.compareTo(limit) > 0 ? limit : requestedTimeout;
         replication.start();
         return new Enabled(ResumptionIds.of(session), (int) timeout.toSeconds());
     }

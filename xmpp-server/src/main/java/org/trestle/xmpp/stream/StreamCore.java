@@ -126,9 +126,9 @@ public final class StreamCore implements XmppStream {
     public void disconnected() {
         tasks.cancelDeadline();
         boolean broken = !hasEnded();
-        boolean parted = phase == Phase.PARTING;
+        boolean wasHalfClosed = phase == Phase.PARTING;
         phase = Phase.CLOSED;
-        if (broken || parted) {
+        if (broken || wasHalfClosed) {
             notifyEnded(broken);
         }
     }

@@ -54,7 +54,7 @@ final class ChildScanner {
     }
 
     /** Whether scanning of the element has begun. */
-    boolean begun() {
+    boolean started() {
         return at > 0;
     }
 
@@ -135,7 +135,7 @@ final class ChildScanner {
 
     /** Advances to the next tag or CDATA section. Returns false if more bytes are needed. */
     private boolean scanText(byte[] in, int base, int stop) {
-        int i = ContentScan.text(in, base + at, stop);
+        int i = ContentScanner.text(in, base + at, stop);
         at = i - base;
         return i < stop && in[i] == '<' && scanMarkup(in, base, stop);
     }
@@ -171,9 +171,9 @@ final class ChildScanner {
     }
 
     private boolean scanCdata(byte[] in, int base, int stop) {
-        int i = ContentScan.cdata(in, base + at, stop);
-        boolean whole = ContentScan.isCdataEnd(in, i, stop);
-        at = (whole ? i + ContentScan.CDATA_END : i) - base;
+        int i = ContentScanner.cdata(in, base + at, stop);
+        boolean whole = ContentScanner.isCdataEnd(in, i, stop);
+        at = (whole ? i + ContentScanner.CDATA_END : i) - base;
         return whole;
     }
 

@@ -132,7 +132,7 @@ public final class Tokenizer {
         if (emptyStream) {
             return new Token.Close();
         }
-        if (!scanner.begun() && !beginTag()) {
+        if (!scanner.started() && !beginTag()) {
             return null;
         }
         if (buffer[start + 1] == '?') {

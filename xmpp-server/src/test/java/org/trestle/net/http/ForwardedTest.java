@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Timeout;
 import org.trestle.net.Admission;
 import org.trestle.net.Transports;
 import org.trestle.net.peer.ProxyProtocol;
-import org.trestle.net.port.SharedLimits;
+import org.trestle.net.port.DetectionLimits;
 import org.trestle.net.port.SharedPort;
 
 /** Checks which address and protocol count for a request that arrives through proxies. */
@@ -51,7 +51,7 @@ final class ForwardedTest {
                             List.of(server),
                             "the port",
                             new ProxyProtocol("the option", address -> false, proxies),
-                            SharedLimits.DEFAULT))
+                            DetectionLimits.DEFAULT))
             .toCompletableFuture()
             .join();
 

@@ -35,8 +35,8 @@ import org.trestle.net.buffer.BufferBudgets;
 import org.trestle.net.buffer.BufferGuard;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.peer.ProxyProtocol;
+import org.trestle.net.port.DetectionLimits;
 import org.trestle.net.port.PortService;
-import org.trestle.net.port.SharedLimits;
 import org.trestle.net.port.SharedPort;
 
 /** Clients that do not read their responses or do not finish their requests, on a real port. */
@@ -95,7 +95,7 @@ final class HttpBuffersTest {
                         loops,
                         new InetSocketAddress("127.0.0.1", 0),
                         new SharedPort.Settings(
-                                List.of(server), "the port", ProxyProtocol.none(), SharedLimits.DEFAULT, budgets))
+                                List.of(server), "the port", ProxyProtocol.none(), DetectionLimits.DEFAULT, budgets))
                 .toCompletableFuture()
                 .join();
     }

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.trestle.net.Transports;
 import org.trestle.net.peer.ProxyProtocol;
-import org.trestle.net.port.SharedLimits;
+import org.trestle.net.port.DetectionLimits;
 import org.trestle.net.port.SharedPort;
 
 /** Sends raw requests to a real port. */
@@ -101,7 +101,7 @@ final class HttpServerTest {
                         loops,
                         new InetSocketAddress("127.0.0.1", 0),
                         new SharedPort.Settings(
-                                List.of(server), "the port", ProxyProtocol.none(), SharedLimits.DEFAULT))
+                                List.of(server), "the port", ProxyProtocol.none(), DetectionLimits.DEFAULT))
                 .toCompletableFuture()
                 .get(10, TimeUnit.SECONDS);
     }
@@ -250,14 +250,14 @@ final class HttpServerTest {
 
     @Test
     void aConnectionBecomesAWebSocket() throws Exception {
-        CompletableFuture<String> heard = new CompletableFuture<>();
+        CompletableFuture<String> received = new CompletableFuture<>();
         WebSocket socket = HttpClient.newHttpClient()
                 .newWebSocketBuilder()
                 .subprotocols("other", "echo")
                 .buildAsync(URI.create("ws://127.0.0.1:" + port() + "/socket"), new WebSocket.Listener() {
                     @Override
                     public @Nullable CompletionStage<?> onText(WebSocket from, CharSequence text, boolean last) {
-                        heard.complete(text.toString());
+                        received.complete(text.toString());
                         return null;
                     }
                 })
@@ -266,7 +266,7 @@ final class HttpServerTest {
         socket.sendText("grü", false).get(10, TimeUnit.SECONDS);
         socket.sendPing(java.nio.ByteBuffer.allocate(4)).get(10, TimeUnit.SECONDS);
         socket.sendText("ß", true).get(10, TimeUnit.SECONDS);
-        assertEquals("grüß", heard.get(10, TimeUnit.SECONDS));
+        assertEquals("grüß", received.get(10, TimeUnit.SECONDS));
         socket.abort();
         String upgrade = "Upgrade: websocket\r\nConnection: upgrade\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n";
         assertEquals("400", status(exchange(get("/", upgrade, "Sec-WebSocket-Version: 13\r\n"))));

@@ -33,9 +33,9 @@ public final class TestBackup {
     /** Returns a backup as earlier releases wrote it, with temporary rooms and occupants. */
     public static TestBackup withLiveRooms(Tables tables) throws IOException {
         ByteArrayOutputStream file = new ByteArrayOutputStream();
-        EncryptingOutputStream sealed =
+        EncryptingOutputStream encrypted =
                 new EncryptingOutputStream(file, BackupCipher.of(PASSPHRASE, new SecureRandom()));
-        BackupWriter.FORMAT.write(sealed, out -> {
+        BackupWriter.FORMAT.write(encrypted, out -> {
             CONTENTS.write(out);
             for (String table : List.of("users", "room-events", "room-occupants", "rooms")) {
                 out.writeUTF(table);
@@ -48,7 +48,7 @@ public final class TestBackup {
             }
             out.writeUTF("");
         });
-        sealed.close();
+        encrypted.close();
         return new TestBackup(file.toByteArray());
     }
 

@@ -144,7 +144,7 @@ final class ConfigFileTest {
         for (int i = 0; i < 3000; i++) {
             StringBuilder text = new StringBuilder(SAMPLE);
             text.setCharAt(random.nextInt(text.length()), characters.charAt(random.nextInt(characters.length())));
-            HoconSyntaxCheck.Mistake mistake = HoconSyntaxCheck.firstMistake(text.toString());
+            HoconSyntaxCheck.SyntaxError mistake = HoconSyntaxCheck.firstError(text.toString());
             try {
                 ConfigFactory.parseString(text.toString());
                 assertTrue(mistake == null || mistake.changesValue, text::toString);

@@ -149,23 +149,23 @@ final class PkiFileTest {
         byte[] request = PemText.write(
                 Certificates.request(CertificateSubject.parse(List.of("CN:example.com")), new SecureRandom())
                         .request());
-        assertSays(
+        assertErrorContains(
                 "a.crt holds no certificate, but a certificate signing request: submit it to a certificate authority to obtain the certificate",
                 request);
-        assertSays("a.crt holds no certificate, but a private key", issued.keyPem());
-        assertSays("a.crt is empty", new byte[0]);
-        assertSays("a.crt holds neither keys nor certificates", utf8("<html>\n<p>Please log in</p>\n"));
-        assertSays(
+        assertErrorContains("a.crt holds no certificate, but a private key", issued.keyPem());
+        assertErrorContains("a.crt is empty", new byte[0]);
+        assertErrorContains("a.crt holds neither keys nor certificates", utf8("<html>\n<p>Please log in</p>\n"));
+        assertErrorContains(
                 "a.crt holds no certificate, but \"OPENSSH PRIVATE KEY\"",
                 utf8("-----BEGIN OPENSSH PRIVATE KEY-----\nAAAA\n-----END OPENSSH PRIVATE KEY-----\n"));
         String text = new String(PemText.write(issued.holder()), StandardCharsets.US_ASCII);
-        assertSays(
+        assertErrorContains(
                 "a.crt is damaged: a block that begins with \"-----BEGIN CERTIFICATE\" has no end",
                 utf8(text.substring(0, 300)));
-        assertSays("a.crt is damaged", utf8(text.replaceFirst("(?m)^[A-Za-z0-9+/]{64}\n", "")));
+        assertErrorContains("a.crt is damaged", utf8(text.replaceFirst("(?m)^[A-Za-z0-9+/]{64}\n", "")));
     }
 
-    private static void assertSays(String words, byte[] bytes) {
+    private static void assertErrorContains(String words, byte[] bytes) {
         PkiException refused = assertThrows(PkiException.class, () -> new PkiFile("a.crt", bytes).certificates());
         assertTrue(String.valueOf(refused.getMessage()).startsWith(words), refused.getMessage());
     }

@@ -55,7 +55,7 @@ public record TestCa(String name, KeyPair key, X509Certificate certificate) {
         private KeyPair key = ec("secp256r1");
         private String signature = "SHA256withECDSA";
         private @Nullable KeyPurposeId use;
-        private boolean authority;
+        private boolean isCa;
 
         public CertificateSpec(String subject, String... hosts) {
             this.subject = subject;
@@ -116,13 +116,13 @@ public record TestCa(String name, KeyPair key, X509Certificate certificate) {
 
     public static TestCa root(String name, KeyPair key, String signature) throws Exception {
         CertificateSpec spec = new CertificateSpec("CN=" + name).with(key).signed(signature);
-        spec.authority = true;
+        spec.isCa = true;
         return new TestCa(name, key, new JcaX509CertificateConverter().getCertificate(build(spec, "CN=" + name, key)));
     }
 
     public TestCa intermediate(String other) throws Exception {
         CertificateSpec spec = new CertificateSpec("CN=" + other);
-        spec.authority = true;
+        spec.isCa = true;
         Issued issued = issue(spec);
         return new TestCa(other, issued.key(), issued.certificate());
     }
@@ -162,7 +162,7 @@ public record TestCa(String name, KeyPair key, X509Certificate certificate) {
                 Date.from(spec.until),
                 new X500Name(spec.subject),
                 spec.key.getPublic());
-        builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(spec.authority));
+        builder.addExtension(Extension.basicConstraints, true, new BasicConstraints(spec.isCa));
         if (!spec.names.isEmpty()) {
             builder.addExtension(
                     Extension.subjectAlternativeName, false, new GeneralNames(spec.names.toArray(GeneralName[]::new)));

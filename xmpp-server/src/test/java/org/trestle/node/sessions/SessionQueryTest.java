@@ -53,9 +53,9 @@ final class SessionQueryTest {
             new DirectorySessionLister(node.directory(), accounts, callBridges, settings);
     private final FakeNodeRpc there = new FakeNodeRpc(Map.of());
 
-    private SessionQuery people(NodeId self, NodeRpc questions, LoginJournal journal, OnlineEndpoint... online) {
+    private SessionQuery sessionQuery(NodeId self, NodeRpc rpc, LoginJournal journal, OnlineEndpoint... online) {
         return new SessionQuery(
-                new ThreeNodeCluster(self, questions), entries, () -> Stream.of(online), journal, Runnable::run);
+                new ThreeNodeCluster(self, rpc), entries, () -> Stream.of(online), journal, Runnable::run);
     }
 
     private static LoginJournal journal(long now) {
@@ -83,11 +83,11 @@ final class SessionQueryTest {
         callBridges.add("cb1").toCompletableFuture().get();
         node.directory().bind("carol@example.com", "desk", "s1", new byte[0]);
         node.directory().attach("cb1.example.com", "c1");
-        people(THERE, there, journal(1), session("bob@example.com/phone"));
-        SessionQuery people =
-                people(HERE, new FakeNodeRpc(Map.of(THERE, there)), journal(1), session("alice@example.com/Phone"));
+        sessionQuery(THERE, there, journal(1), session("bob@example.com/phone"));
+        SessionQuery sessionQuery = sessionQuery(
+                HERE, new FakeNodeRpc(Map.of(THERE, there)), journal(1), session("alice@example.com/Phone"));
 
-        SessionPage all = now(people.connected("", "", SessionQuery.MAX_RESULTS));
+        SessionPage all = now(sessionQuery.connected("", "", SessionQuery.MAX_RESULTS));
         assertEquals(
                 List.of(
                         "alice@example.com/Phone here",
@@ -105,16 +105,17 @@ final class SessionQueryTest {
 
         assertEquals(
                 List.of("alice@example.com/Phone here", "bob@example.com/phone there"),
-                shown(now(people.connected("PHONE", "", SessionQuery.MAX_RESULTS))));
+                shown(now(sessionQuery.connected("PHONE", "", SessionQuery.MAX_RESULTS))));
         assertEquals(
                 2,
-                now(people.connected("192.0.2", "", SessionQuery.MAX_RESULTS)).total());
+                now(sessionQuery.connected("192.0.2", "", SessionQuery.MAX_RESULTS))
+                        .total());
         assertEquals(
                 List.of("bob@example.com/phone there"),
-                shown(now(people.connected("there", "", SessionQuery.MAX_RESULTS))));
+                shown(now(sessionQuery.connected("there", "", SessionQuery.MAX_RESULTS))));
         assertEquals(
                 List.of("carol@example.com/desk local", "cb1.example.com local"),
-                shown(now(people.connected("local", "", SessionQuery.MAX_RESULTS))));
+                shown(now(sessionQuery.connected("local", "", SessionQuery.MAX_RESULTS))));
     }
 
     @Test
@@ -122,9 +123,9 @@ final class SessionQueryTest {
         OnlineEndpoint[] crowd = IntStream.range(0, 3 * SessionQuery.MAX_RESULTS)
                 .mapToObj(i -> session(String.format(java.util.Locale.ROOT, "u%05d@example.com/a", i)))
                 .toArray(OnlineEndpoint[]::new);
-        people(THERE, there, journal(1), crowd);
-        SessionQuery people = people(HERE, new FakeNodeRpc(Map.of(THERE, there)), journal(1), crowd);
-        SessionPage all = now(people.connected("", "", SessionQuery.MAX_RESULTS));
+        sessionQuery(THERE, there, journal(1), crowd);
+        SessionQuery sessionQuery = sessionQuery(HERE, new FakeNodeRpc(Map.of(THERE, there)), journal(1), crowd);
+        SessionPage all = now(sessionQuery.connected("", "", SessionQuery.MAX_RESULTS));
         assertEquals(6 * SessionQuery.MAX_RESULTS, all.total());
         assertEquals(SessionQuery.MAX_RESULTS, all.found().size());
         assertEquals("u00000@example.com/a", all.found().get(1).jid());
@@ -137,9 +138,9 @@ final class SessionQueryTest {
     void pagesCoverEveryConnectionOnce() {
         OnlineEndpoint bridge =
                 new OnlineEndpoint("a.example.com", OnlineEndpoint.Role.ACTIVE, "192.0.2.8", true, NOON);
-        people(THERE, there, journal(1), session("d@example.com/a"), bridge, session("b@example.com/a"));
-        SessionQuery query =
-                people(HERE, new FakeNodeRpc(Map.of(THERE, there)), journal(1), bridge, session("c@example.com/a"));
+        sessionQuery(THERE, there, journal(1), session("d@example.com/a"), bridge, session("b@example.com/a"));
+        SessionQuery query = sessionQuery(
+                HERE, new FakeNodeRpc(Map.of(THERE, there)), journal(1), bridge, session("c@example.com/a"));
         List<String> expected = List.of(
                 "b@example.com/a there",
                 "c@example.com/a here",
@@ -160,7 +161,7 @@ final class SessionQueryTest {
                         List.of("a@example.com/a", "session", "192.0.2.7", "tls", NOON.toString()),
                         List.of("c@example.com/a", "session", "192.0.2.7", "tls", NOON.toString())))));
         SessionQuery query =
-                people(HERE, new FakeNodeRpc(Map.of(THERE, there)), journal(1), session("b@example.com/a"));
+                sessionQuery(HERE, new FakeNodeRpc(Map.of(THERE, there)), journal(1), session("b@example.com/a"));
         assertEquals(
                 List.of("a@example.com/a there", "b@example.com/a here", "c@example.com/a there"), allPages(query, 1));
     }
@@ -183,9 +184,9 @@ final class SessionQueryTest {
         LoginJournal late = journal(2_000);
         early.refused(peer, "alice@example.com", "wrong-password", "the password is wrong");
         late.refused(peer, null, "tls-failed", "TLS did not begin");
-        people(THERE, there, late);
-        SessionQuery people = people(HERE, new FakeNodeRpc(Map.of(THERE, there)), early);
-        MergedResults<RefusedLogins> refused = now(people.refused());
+        sessionQuery(THERE, there, late);
+        SessionQuery sessionQuery = sessionQuery(HERE, new FakeNodeRpc(Map.of(THERE, there)), early);
+        MergedResults<RefusedLogins> refused = now(sessionQuery.refused());
         assertEquals(
                 List.of("there tls-failed null", "here wrong-password \"alice@example.com\""),
                 refused.found().stream()

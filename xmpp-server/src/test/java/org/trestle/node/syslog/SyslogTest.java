@@ -54,7 +54,7 @@ final class SyslogTest {
         syslog.configure(SyslogState.NONE.with(server).withEnabled(true));
     }
 
-    private void say(String message) {
+    private void logLine(String message) {
         buffer.add(new LogLine(AT, "warn", "Liveness", message));
     }
 
@@ -66,8 +66,8 @@ final class SyslogTest {
     void overTcpEachLineHasItsLength() throws Exception {
         try (SyslogServer server = SyslogServer.on(0)) {
             send(Transport.TCP, server.port(), null);
-            say("zu spät");
-            say("again");
+            logLine("zu spät");
+            logLine("again");
             assertEquals("<28>" + HEAD + " Liveness - \uFEFFzu spät", next(server));
             assertEquals("<28>" + HEAD + " Liveness - \uFEFFagain", next(server));
             assertEquals(List.of(), syslog.now());
@@ -79,7 +79,7 @@ final class SyslogTest {
         try (DatagramSocket server = new DatagramSocket(0, InetAddress.getLoopbackAddress())) {
             server.setSoTimeout(20_000);
             send(Transport.UDP, server.getLocalPort(), null);
-            say("x".repeat(5000));
+            logLine("x".repeat(5000));
             DatagramPacket packet = new DatagramPacket(new byte[9000], 9000);
             server.receive(packet);
             String line = new String(packet.getData(), 0, packet.getLength(), StandardCharsets.UTF_8);
@@ -106,7 +106,7 @@ final class SyslogTest {
         try (SyslogServer server = new SyslogServer(
                 context.getServerSocketFactory().createServerSocket(0, 10, InetAddress.getLoopbackAddress()))) {
             send(Transport.TLS, server.port(), null);
-            say("secret");
+            logLine("secret");
             assertEquals("(gone)", next(server));
             String words = awaitAlarms(1).get(0).toString();
             assertTrue(
@@ -114,7 +114,7 @@ final class SyslogTest {
                             "which is not trusted here: to trust that certificate authority, pass its certificate to \"syslog server add"),
                     words);
             send(Transport.TLS, server.port(), pem);
-            say("known");
+            logLine("known");
             assertEquals("<28>" + HEAD + " Liveness - \uFEFFknown", next(server));
             assertEquals(List.of(), syslog.now());
         }
@@ -135,7 +135,7 @@ final class SyslogTest {
         }
         send(Transport.TCP, port, null);
         for (int i = 0; i < SyslogSender.MAX_QUEUED_LINES + 500; i++) {
-            say("line " + i);
+            logLine("line " + i);
         }
         Alarm alarm = awaitAlarms(1).get(0);
         assertEquals("127.0.0.1:" + port + " tcp", alarm.about());

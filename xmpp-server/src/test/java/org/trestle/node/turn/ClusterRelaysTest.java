@@ -58,7 +58,7 @@ final class ClusterRelaysTest {
     private final Set<NodeId> down = new HashSet<>();
     private boolean serving = true;
     private @Nullable ClusterListener witness;
-    private @Nullable Consumer<Boolean> toldOfServing;
+    private @Nullable Consumer<Boolean> servingListener;
     private final ClusterRelays relays =
             new ClusterRelays(new ThreeNodeCluster(), tables, new FrozenTimers(), new SimpleMeterRegistry());
     private final List<String> notifications = new ArrayList<>();
@@ -360,8 +360,8 @@ final class ClusterRelaysTest {
         first.begin(() -> TestRelays.relay(SELF, "10.61.7.1", 3478, 5349, true, 0));
         assertNull(first.login("alice@example.com"));
         serving = true;
-        assertNotNull(toldOfServing);
-        toldOfServing.accept(true);
+        assertNotNull(servingListener);
+        servingListener.accept(true);
         time.advance(Duration.ofMillis(500));
         assertEquals(3, written().size());
         assertNotNull(first.login("alice@example.com"));
@@ -444,7 +444,7 @@ final class ClusterRelaysTest {
 
         @Override
         public Subscription onServing(Consumer<Boolean> listener) {
-            toldOfServing = listener;
+            servingListener = listener;
             return () -> {};
         }
     }

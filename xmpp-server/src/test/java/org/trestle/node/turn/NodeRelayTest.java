@@ -73,13 +73,19 @@ final class NodeRelayTest {
                             """.formatted(freePort()))));
         ServerKeys keys = new ServerKeys(new SelfSignedIdentityStore(directory, new SecureRandom())
                 .identity(List.of("127.0.0.1"), Instant.now()));
-        CredentialSnapshot book = CredentialSnapshot.of(config.users());
+        CredentialSnapshot snapshot = CredentialSnapshot.of(config.users());
         InetAddress loopback = InetAddress.getByName("127.0.0.1");
         relay = NodeRelay.start(
                         RelayAddressPlanner.plan(
                                 config, TurnState.AS_CONFIGURED, "0.0.0.0", "127.0.0.1", words -> List.of(loopback)),
                         new NodeRelay.Dependencies(
-                                "trestle", () -> book, AlternateServers.NONE, journal, keys, Set.of(5222), List::of))
+                                "trestle",
+                                () -> snapshot,
+                                AlternateServers.NONE,
+                                journal,
+                                keys,
+                                Set.of(5222),
+                                List::of))
                 .toCompletableFuture()
                 .get(SECONDS, TimeUnit.SECONDS);
     }

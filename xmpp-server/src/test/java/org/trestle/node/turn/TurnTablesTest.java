@@ -49,15 +49,15 @@ final class TurnTablesTest {
     }
 
     /** Returns "accepted" or the cause of the refusal, as a relay would decide. */
-    private static Object verdict(CredentialSnapshot book, IssuedCredentials issued, Instant when) {
-        for (PasswordCandidate candidate : book.candidates(issued.username(), when)) {
+    private static Object verdict(CredentialSnapshot snapshot, IssuedCredentials issued, Instant when) {
+        for (PasswordCandidate candidate : snapshot.candidates(issued.username(), when)) {
             if (candidate.password().equals(issued.password())) {
                 return candidate.refusal() == null
                         ? "accepted"
                         : candidate.refusal().cause();
             }
         }
-        return book.mismatch(issued.username(), when).cause();
+        return snapshot.mismatch(issued.username(), when).cause();
     }
 
     @Test

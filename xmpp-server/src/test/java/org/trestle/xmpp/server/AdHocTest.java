@@ -108,7 +108,7 @@ final class AdHocTest {
 
         @Override
         public CompletionStage<AdHocStep> begin(Jid asker) {
-            return CompletableFuture.completedFuture(new AdHocStep.Question(form("name"), false, this::named));
+            return CompletableFuture.completedFuture(new AdHocStep.FormRequest(form("name"), false, this::named));
         }
 
         private CompletionStage<AdHocStep> named(DataForm form) {

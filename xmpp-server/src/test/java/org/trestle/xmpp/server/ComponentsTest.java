@@ -143,13 +143,13 @@ final class ComponentsTest {
             }
         }
         alice.expectNothing();
-        int came = 0;
+        int receivedCount = 0;
         for (Peer peer : List.of(active, standby)) {
-            came += peer.drained();
+            receivedCount += peer.drained();
         }
-        while (came < sent) {
+        while (receivedCount < sent) {
             standby.expect();
-            came++;
+            receivedCount++;
         }
         standby.expectNothing();
     }

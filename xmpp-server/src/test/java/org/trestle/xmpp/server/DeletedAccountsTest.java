@@ -104,7 +104,7 @@ final class DeletedAccountsTest extends RoomFixture {
     void anAccountThatIsCreatedAtOnceInheritsNothing(String how) throws Exception {
         assertDone(set(alice, admin("<item jid='" + KIM + "' affiliation='admin' nick='Kim'/>")));
         setting("membersonly", "1");
-        says(alice, "salaries");
+        sendGroupchat(alice, "salaries");
         if (how.equals("earlier release")) {
             deleteUntracked();
         } else {

@@ -116,8 +116,8 @@ final class JitsiBreakoutTest {
         leaves(bob, ROOM);
         enter(bob, room, nick(bob));
         assertEquals("participant", item(present(bob, room + "/" + nick(bob)), "role"));
-        Map<?, ?> people = (Map<?, ?>) other(rooms(carol)).get("participants");
-        assertEquals(bob.jid.toString(), ((Map<?, ?>) people.get(room + "/" + nick(bob))).get("jid"));
+        Map<?, ?> participants = (Map<?, ?>) other(rooms(carol)).get("participants");
+        assertEquals(bob.jid.toString(), ((Map<?, ?>) participants.get(room + "/" + nick(bob))).get("jid"));
 
         meet.cluster.kill(meet.cluster.node(2));
         meet.cluster.declareLost(meet.cluster.node(2));
@@ -261,8 +261,8 @@ final class JitsiBreakoutTest {
                 Element.of("nick", Jitsi.NICK).text("Robert").build());
         bob.send(named);
         until(carol, his);
-        Map<?, ?> people = (Map<?, ?>) ((Map<?, ?>) rooms(carol).get("standup")).get("participants");
-        assertEquals("Robert", ((Map<?, ?>) people.get(his)).get("displayName"));
+        Map<?, ?> participants = (Map<?, ?>) ((Map<?, ?>) rooms(carol).get("standup")).get("participants");
+        assertEquals("Robert", ((Map<?, ?>) participants.get(his)).get("displayName"));
         bob.send(named);
         until(carol, his);
         meet.cluster.settle();

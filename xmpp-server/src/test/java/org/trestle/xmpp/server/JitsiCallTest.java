@@ -233,10 +233,10 @@ final class JitsiCallTest extends WebServers {
             focus.send("<iq type='set' id='j-" + each.nick + "' to='" + each.address() + "'><jingle xmlns='" + JINGLE
                     + "' action='session-initiate' sid='s'><json-message xmlns='http://jitsi.org/jitmeet'>" + sources
                     + "</json-message></jingle></iq>");
-            String came = each.web
+            String received = each.web
                     .until("<iq [^>]*from='" + ROOM + "/focus'[^>]*id='j-" + each.nick + "'.*")
                     .group();
-            assertTrue(came.contains(sources));
+            assertTrue(received.contains(sources));
             each.answers("j-" + each.nick, ROOM + "/focus");
             each.web.send("<iq xmlns='jabber:client' type='set' id='a' to='" + ROOM + "/focus'><jingle xmlns='" + JINGLE
                     + "' action='session-accept' sid='s'/></iq>");

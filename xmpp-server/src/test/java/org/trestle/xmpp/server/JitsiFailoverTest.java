@@ -47,12 +47,13 @@ final class JitsiFailoverTest {
         Peer bridge = meet.serviceAccount(1, "jvb");
         until(enter(meet.focus, BREWERY, "focus"), BREWERY + "/focus");
         until(enter(bridge, BREWERY, "one"), BREWERY + "/one");
-        Peer[] people = {meet.participant(0, "standup"), meet.participant(1, "standup"), meet.participant(2, "standup")
+        Peer[] participants = {
+            meet.participant(0, "standup"), meet.participant(1, "standup"), meet.participant(2, "standup")
         };
-        meet.meet("standup", people);
+        meet.meet("standup", participants);
         List<Party> all = new ArrayList<>(List.of(Party.of(bridge, 1, BREWERY + "/one")));
         for (int node = 0; node < NODES; node++) {
-            all.add(Party.of(people[node], node, Conference.room("standup") + "/" + nick(people[node])));
+            all.add(Party.of(participants[node], node, Conference.room("standup") + "/" + nick(participants[node])));
         }
         return all;
     }

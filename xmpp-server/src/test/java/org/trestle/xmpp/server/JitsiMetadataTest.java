@@ -45,7 +45,7 @@ final class JitsiMetadataTest {
         meet.close();
     }
 
-    private static Element says(String json) {
+    private static Element metadataElement(String json) {
         return Element.of("room_metadata", Jitsi.NAMESPACE)
                 .attribute("room", ROOM.toString())
                 .text(json)
@@ -70,7 +70,7 @@ final class JitsiMetadataTest {
                 new Service("stun", "udp", "192.0.2.1", 3478), new Service("turns", "tcp", "192.0.2.1", 5349));
         meet.meet("standup", alice);
         meet.makeModerator(alice, ROOM);
-        sendToService(alice, "metadata", says("{\"key\":\"startMuted\",\"data\":{\"audio\":true}}"));
+        sendToService(alice, "metadata", metadataElement("{\"key\":\"startMuted\",\"data\":{\"audio\":true}}"));
         json(alice, "metadata");
         enter(bob, ROOM, nick(bob));
         List<Stanza> before = until(bob, ROOM + "/" + nick(bob));
@@ -90,7 +90,8 @@ final class JitsiMetadataTest {
         Peer carol = meet.participant(2, "standup");
         meet.meet("standup", alice, bob, carol);
         meet.makeModerator(bob, ROOM);
-        sendToService(bob, "metadata", says("{\"key\":\"startMuted\",\"data\":{\"audio\":true,\"video\":false}}"));
+        sendToService(
+                bob, "metadata", metadataElement("{\"key\":\"startMuted\",\"data\":{\"audio\":true,\"video\":false}}"));
         for (Peer each : List.of(alice, bob, carol, meet.focus)) {
             Map<String, Object> received = json(each, "metadata");
             assertEquals("room_metadata", received.get("type"));
@@ -99,7 +100,8 @@ final class JitsiMetadataTest {
         meet.cluster.kill(meet.cluster.node(2));
         meet.cluster.declareLost(meet.cluster.node(2));
         meet.cluster.timers.advance(Duration.ofSeconds(2));
-        sendToService(bob, "metadata", says("{\"key\":\"recording\",\"data\":{\"isTranscribingEnabled\":true}}"));
+        sendToService(
+                bob, "metadata", metadataElement("{\"key\":\"recording\",\"data\":{\"isTranscribingEnabled\":true}}"));
         Map<?, ?> received = (Map<?, ?>) json(alice, "metadata").get("metadata");
         assertNotNull(received);
         assertEquals(List.of("startMuted", "recording"), List.copyOf(received.keySet()));
@@ -111,17 +113,18 @@ final class JitsiMetadataTest {
         meet.makeModerator(alice, ROOM);
         meet.cluster.settle();
         bob.drained();
-        sendToService(alice, "metadata", says("{\"key\":")).expectError(Condition.BAD_REQUEST, SERVICE);
-        sendToService(alice, "metadata", says("{\"key\":7,\"data\":1}")).expectError(Condition.BAD_REQUEST, SERVICE);
-        sendToService(alice, "metadata", says("{\"key\":\"moderators\",\"data\":7}"))
+        sendToService(alice, "metadata", metadataElement("{\"key\":")).expectError(Condition.BAD_REQUEST, SERVICE);
+        sendToService(alice, "metadata", metadataElement("{\"key\":7,\"data\":1}"))
+                .expectError(Condition.BAD_REQUEST, SERVICE);
+        sendToService(alice, "metadata", metadataElement("{\"key\":\"moderators\",\"data\":7}"))
                 .expectError(Condition.NOT_ALLOWED, SERVICE);
-        sendToService(bob, "metadata", says("{\"key\":\"startMuted\",\"data\":{}}"))
+        sendToService(bob, "metadata", metadataElement("{\"key\":\"startMuted\",\"data\":{}}"))
                 .expectError(Condition.FORBIDDEN, SERVICE);
-        String much = "x".repeat(140_000);
-        sendToService(alice, "metadata", says("{\"key\":\"much\",\"data\":\"" + much + "\"}"))
+        String largeValue = "x".repeat(140_000);
+        sendToService(alice, "metadata", metadataElement("{\"key\":\"much\",\"data\":\"" + largeValue + "\"}"))
                 .expectError(Condition.RESOURCE_CONSTRAINT, SERVICE);
         Peer dave = meet.participant(2, "standup");
-        sendToService(dave, "metadata", says("{\"key\":\"a\",\"data\":1}"))
+        sendToService(dave, "metadata", metadataElement("{\"key\":\"a\",\"data\":1}"))
                 .expectError(Condition.NOT_ACCEPTABLE, SERVICE);
     }
 }

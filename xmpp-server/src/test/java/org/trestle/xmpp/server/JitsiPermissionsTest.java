@@ -72,7 +72,7 @@ final class JitsiPermissionsTest {
         who.send(Iq.of(Iq.Type.SET, null, Jid.of(FOCUS), "not", request)).expectError(Condition.FORBIDDEN, FOCUS);
     }
 
-    private static Peer says(Peer who, Element... content) {
+    private static Peer sendPresence(Peer who, Element... content) {
         return who.send(Presence.of(Presence.Type.AVAILABLE, null, Jid.of(ROOM + "/" + nick(who)), content));
     }
 
@@ -88,7 +88,7 @@ final class JitsiPermissionsTest {
 
     @Test
     void permissionsAppearOnlyInSelfPresence() throws Exception {
-        assertTrue(permitted(says(alice), alice).containsAll(List.of("recording", "outbound-call")));
+        assertTrue(permitted(sendPresence(alice), alice).containsAll(List.of("recording", "outbound-call")));
         assertEquals(List.of(), permitted(bob, alice));
     }
 
@@ -103,7 +103,7 @@ final class JitsiPermissionsTest {
 
     @Test
     void forgedPermissionsAreRemoved() throws Exception {
-        says(
+        sendPresence(
                 bob,
                 Element.parse(
                         "<permissions xmlns='" + Jitsi.NAMESPACE + "'><p name='recording' val='true'/></permissions>"));
@@ -128,7 +128,7 @@ final class JitsiPermissionsTest {
         passes(carol, recorder("stop", null));
         passes(carol, dial("jitsi_meet_transcribe", ROOM));
         meet.makeModerator(carol, ROOM);
-        assertEquals(List.of("recording", "transcription"), permitted(says(carol), carol));
+        assertEquals(List.of("recording", "transcription"), permitted(sendPresence(carol), carol));
         isRefused(carol, dial("123", ROOM));
         isRefused(carol, recorder("start", "stream"));
     }

@@ -46,17 +46,18 @@ final class JitsiPollsTest {
         meet.close();
     }
 
-    private static Element says(String json) {
+    private static Element jsonMessage(String json) {
         return Element.of("json-message", Jitsi.NAMESPACE).text(json).build();
     }
 
     private static Element answers(String answers) {
-        return says("{\"type\":\"polls\",\"command\":\"answer-poll\",\"pollId\":\"p1\",\"answers\":" + answers + "}");
+        return jsonMessage(
+                "{\"type\":\"polls\",\"command\":\"answer-poll\",\"pollId\":\"p1\",\"answers\":" + answers + "}");
     }
 
     @Test
     void pollsReachParticipantsAndJoinersAfterANodeFailure() throws Exception {
-        sendToService(alice, "polls", says(ASKED));
+        sendToService(alice, "polls", jsonMessage(ASKED));
         for (Peer each : List.of(alice, bob, carol)) {
             Map<String, Object> poll = json(each, "polls");
             assertEquals("new-poll", poll.get("command"));
@@ -91,17 +92,17 @@ final class JitsiPollsTest {
 
     @Test
     void refusesInvalidRequests() throws Exception {
-        sendToService(alice, "polls", says("{")).expectError(Condition.BAD_REQUEST, POLLS);
-        sendToService(alice, "polls", says(ASKED.replace("tea?", "x".repeat(4000))))
+        sendToService(alice, "polls", jsonMessage("{")).expectError(Condition.BAD_REQUEST, POLLS);
+        sendToService(alice, "polls", jsonMessage(ASKED.replace("tea?", "x".repeat(4000))))
                 .expectError(Condition.BAD_REQUEST, POLLS);
-        sendToService(alice, "polls", says(ASKED.replace("\"name\"", "\"noun\"")))
+        sendToService(alice, "polls", jsonMessage(ASKED.replace("\"name\"", "\"noun\"")))
                 .expectError(Condition.BAD_REQUEST, POLLS);
         sendToService(alice, "polls", answers("[true]")).expectError(Condition.ITEM_NOT_FOUND, POLLS);
-        sendToService(alice, "polls", says(ASKED.replace("{\"type", "{\"singleAnswer\":true,\"type")));
+        sendToService(alice, "polls", jsonMessage(ASKED.replace("{\"type", "{\"singleAnswer\":true,\"type")));
         json(alice, "polls");
         sendToService(alice, "polls", answers("[true]")).expectError(Condition.BAD_REQUEST, POLLS);
         sendToService(alice, "polls", answers("[true,true]")).expectError(Condition.BAD_REQUEST, POLLS);
-        sendToService(alice, "polls", says(ASKED)).expectError(Condition.NOT_ALLOWED, POLLS);
+        sendToService(alice, "polls", jsonMessage(ASKED)).expectError(Condition.NOT_ALLOWED, POLLS);
     }
 
     private static Element speaks(String silence) {
@@ -140,8 +141,11 @@ final class JitsiPollsTest {
         Map<?, ?> users = (Map<?, ?>) json(dave, "speakerstats").get("users");
         assertEquals(5000, time(users, alice));
         assertEquals(3000, time(users, bob));
-        long hers = time(users, carol);
-        assertEquals(true, hers >= 2000 && hers <= 4000, () -> "carol spoke until her node failed: " + hers);
+        long carolsTime = time(users, carol);
+        assertEquals(
+                true,
+                carolsTime >= 2000 && carolsTime <= 4000,
+                () -> "carol spoke until her node failed: " + carolsTime);
     }
 
     private static long time(Map<?, ?> users, Peer who) {
@@ -150,7 +154,7 @@ final class JitsiPollsTest {
 
     @Test
     void entityLikeTextSurvivesDoubleDecoding() throws Exception {
-        sendToService(alice, "polls", says(ASKED.replace("tea?", "what is &quot;?")));
+        sendToService(alice, "polls", jsonMessage(ASKED.replace("tea?", "what is &quot;?")));
         Element received = bob.expect().content().elements().get(0);
         String asClientsDo = received.text().replace("&quot;", "\"");
         assertEquals(

@@ -180,16 +180,16 @@ final class OfflineDeliveryTest extends OfflineFixture {
         second.expectNothing();
         cluster.kill(cluster.node(1));
         cluster.declareLost(cluster.node(1));
-        List<String> came = new ArrayList<>();
+        List<String> received = new ArrayList<>();
         for (int i = 0; i < 3; i++) {
             Stanza stanza = second.expect();
             if (stanza instanceof Message message) {
-                came.add(message.child("body", Namespaces.CLIENT).text());
+                received.add(message.child("body", Namespaces.CLIENT).text());
             } else {
                 assertEquals(first.jid, stanza.from());
             }
         }
-        assertEquals(List.of("one", "two"), came);
+        assertEquals(List.of("one", "two"), received);
         answer(second).expectNothing();
         assertEquals(0, stored());
     }
@@ -206,26 +206,26 @@ final class OfflineDeliveryTest extends OfflineFixture {
             peer.send(Presence.of(Presence.Type.AVAILABLE, null, null));
         }
         // Each resource receives the presence of all three. One of them receives the messages in between.
-        List<String> came = new ArrayList<>();
+        List<String> received = new ArrayList<>();
         Set<Peer> takers = new HashSet<>();
         for (Peer peer : peers) {
             for (int presences = 0; presences < 3; ) {
                 if (peer.expect() instanceof Message message) {
                     takers.add(peer);
-                    came.add(message.child("body", Namespaces.CLIENT).text());
+                    received.add(message.child("body", Namespaces.CLIENT).text());
                 } else {
                     presences++;
                 }
             }
         }
         // The remaining messages arrive after the third presence.
-        for (int i = 0; came.size() < 3; i = (i + 1) % peers.length) {
+        for (int i = 0; received.size() < 3; i = (i + 1) % peers.length) {
             if (peers[i].next() instanceof Message message) {
                 takers.add(peers[i]);
-                came.add(message.child("body", Namespaces.CLIENT).text());
+                received.add(message.child("body", Namespaces.CLIENT).text());
             }
         }
-        assertEquals(List.of("one", "two", "three"), came);
+        assertEquals(List.of("one", "two", "three"), received);
         assertEquals(1, takers.size());
         for (Peer peer : peers) { // Resources that log in concurrently can receive each other's presence twice.
             for (Stanza more = peer.next(); more != null; more = peer.next()) {

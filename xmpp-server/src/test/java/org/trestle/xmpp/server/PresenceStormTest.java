@@ -100,9 +100,9 @@ final class PresenceStormTest {
     private void end(Set<Peer> gone) throws Exception {
         sendersByRecipient.keySet().removeAll(gone);
         for (Map.Entry<Peer, Set<Peer>> entry : sendersByRecipient.entrySet()) {
-            List<Jid> heard = new ArrayList<>();
-            entry.getValue().removeIf(sender -> gone.contains(sender) && heard.add(sender.jid));
-            entry.getKey().expectPresences(Presence.Type.UNAVAILABLE, heard.toArray(Jid[]::new));
+            List<Jid> notified = new ArrayList<>();
+            entry.getValue().removeIf(sender -> gone.contains(sender) && notified.add(sender.jid));
+            entry.getKey().expectPresences(Presence.Type.UNAVAILABLE, notified.toArray(Jid[]::new));
         }
         quiet();
     }

@@ -57,7 +57,7 @@ final class QuorumLossTest extends ReplicatedClusterFixture {
         return id;
     }
 
-    private static Message said(String text) {
+    private static Message groupchat(String text) {
         return new Message(Message.Type.GROUPCHAT, Jid.of(ROOM), null, text, null, Peer.body(text));
     }
 
@@ -124,13 +124,13 @@ final class QuorumLossTest extends ReplicatedClusterFixture {
     @ValueSource(ints = {0, 1, 2})
     void roomMessagesKeepTheirOrderWhenCommitsTimeOut(int resumesOn) throws Exception {
         String id = meet();
-        List<Stanza> sent = List.of(said("1"), said("2"), status("muted"), said("3"));
+        List<Stanza> sent = List.of(groupchat("1"), groupchat("2"), status("muted"), groupchat("3"));
         sendWithoutQuorum(sent);
         quorumReturns();
 
         Peer again = resumed(alice, resumesOn, id, 0, 0);
         sent.forEach(again::send);
-        again.send(said("end"));
+        again.send(groupchat("end"));
 
         assertEquals(List.of("1", "2", "muted", "3"), transcript(bob));
         assertEquals(List.of("1", "2", "muted", "3"), transcript(again));
@@ -148,7 +148,7 @@ final class QuorumLossTest extends ReplicatedClusterFixture {
         Peer again = resumed(alice, 2, id, 0, 0);
         again.send(join)
                 .send(Presence.of(Presence.Type.UNAVAILABLE, null, other))
-                .send(said("end"));
+                .send(groupchat("end"));
         transcript(again);
 
         cluster.log().cut(cluster.node(0).id, false);
@@ -166,13 +166,13 @@ final class QuorumLossTest extends ReplicatedClusterFixture {
         await(() -> cluster.log().held(cluster.node(0).id) > 0);
         FutureTask<Peer> resuming = new FutureTask<>(() -> resumed(alice, 2, id, 0, 0));
         new Thread(resuming).start();
-        Peer again = resuming.get().send(status("old")).send(status("new")).send(said("end"));
+        Peer again = resuming.get().send(status("old")).send(status("new")).send(groupchat("end"));
         assertEquals(List.of("old", "new"), transcript(bob));
 
         cluster.log().release(cluster.node(0).id);
 
         cluster.settleAll();
-        again.send(said("end"));
+        again.send(groupchat("end"));
         assertEquals(List.of(), transcript(bob));
     }
 
@@ -282,7 +282,7 @@ final class QuorumLossTest extends ReplicatedClusterFixture {
 
         Peer again = new Peer(cluster.loop(), BareJid.of(ALICE));
         assertInstanceOf(ResumeResult.Resumed.class, alice.resume(cluster.node(resumesOn), again, id, 0));
-        again.send(said("end"));
+        again.send(groupchat("end"));
         assertEquals(1, transcript(again).stream().filter("withheld"::equals).count());
         assertNull(survivor.directory.binding("dave@trestle.test", "d"), dave + " cannot be resumed");
         cluster.timers.advance(Duration.ofSeconds(11));
@@ -295,10 +295,13 @@ final class QuorumLossTest extends ReplicatedClusterFixture {
         String id = meet();
         loseNode(1);
         loseNode(2);
-        sendWithoutQuorum(List.of(said("1"), said("2")));
+        sendWithoutQuorum(List.of(groupchat("1"), groupchat("2")));
         quorumReturns();
 
-        Peer again = resumed(alice, 0, id, 0, 0).send(said("1")).send(said("2")).send(said("end"));
+        Peer again = resumed(alice, 0, id, 0, 0)
+                .send(groupchat("1"))
+                .send(groupchat("2"))
+                .send(groupchat("end"));
 
         assertEquals(
                 List.of("1", "2"),
@@ -309,14 +312,14 @@ final class QuorumLossTest extends ReplicatedClusterFixture {
     void aNodeThatHasRestartedDoesNotRepeatRoomMessagesThatAreSentAgain() throws Exception {
         String id = meet();
         cluster.node(0).dropsFrames = frame -> true;
-        alice.send(said("1")).send(said("2"));
+        alice.send(groupchat("1")).send(groupchat("2"));
         bob.expectMessage("1");
         bob.expectMessage("2");
         loseNode(0);
         cluster.addNode();
 
         Peer again = resumed(alice, 3, id, 0, 0);
-        again.send(said("1")).send(said("2")).send(said("3")).send(said("end"));
+        again.send(groupchat("1")).send(groupchat("2")).send(groupchat("3")).send(groupchat("end"));
 
         assertEquals(List.of("1", "2", "3"), transcript(again));
         assertEquals(List.of("3"), transcript(bob));
@@ -355,7 +358,7 @@ final class QuorumLossTest extends ReplicatedClusterFixture {
         cluster.settle();
         next.recover();
 
-        resumed(alice, 1, id, 0, 0).send(said("end"));
+        resumed(alice, 1, id, 0, 0).send(groupchat("end"));
         assertEquals(List.of(), transcript(bob));
     }
 
@@ -384,7 +387,7 @@ final class QuorumLossTest extends ReplicatedClusterFixture {
         cluster.timers.advance(Duration.ofSeconds(1));
 
         assertInstanceOf(ResumeResult.NotNow.class, first.get());
-        resumed(alice, 2, id, 0, 0).send(said("end"));
+        resumed(alice, 2, id, 0, 0).send(groupchat("end"));
         assertEquals(List.of(), transcript(bob));
     }
 
@@ -439,13 +442,13 @@ final class QuorumLossTest extends ReplicatedClusterFixture {
         await(() -> cluster.log().held(cluster.node(0).id) > 0);
         Peer next = cluster.node(2).client("alice", "a");
         RoomClients.enter(next, "alice");
-        next.send(said("end"));
+        next.send(groupchat("end"));
         transcript(next);
 
         cluster.log().release(cluster.node(0).id);
         cluster.settleAll();
 
-        bob.send(said("still here"));
+        bob.send(groupchat("still here"));
         next.expectMessage("still here");
     }
 }

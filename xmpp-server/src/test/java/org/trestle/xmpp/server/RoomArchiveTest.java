@@ -29,7 +29,7 @@ final class RoomArchiveTest extends RoomFixture {
     private List<String> five() throws Exception {
         List<String> ids = new ArrayList<>();
         for (int i = 0; i < 5; i++) {
-            ids.add(says(i % 2 == 0 ? bob : carol, "" + i));
+            ids.add(sendGroupchat(i % 2 == 0 ? bob : carol, "" + i));
             cluster.timers.advance(Duration.ofSeconds(1));
         }
         return ids;
@@ -51,7 +51,7 @@ final class RoomArchiveTest extends RoomFixture {
         assertHas("urn:xmpp:mam:2#extended", get(dave, INFO));
         assertHas("var='ids'", get(dave, "<query xmlns='urn:xmpp:mam:2'/>"));
         assertHas(METADATA, get(dave, METADATA));
-        String id = says(bob, "hello");
+        String id = sendGroupchat(bob, "hello");
         Stanza first = archive(dave, ROOM, "").get(0);
         assertEquals(Jid.of(ROOM), first.from());
         Element result = first.children().get(0);
@@ -105,24 +105,24 @@ final class RoomArchiveTest extends RoomFixture {
     @Test
     void aPageOfLongMessagesIsShorter() throws Exception {
         for (int i = 0; i < 3; i++) {
-            says(bob, i + " ".repeat(200_000));
+            sendGroupchat(bob, i + " ".repeat(200_000));
         }
         assertEquals("12", found(page("<before/>")).replace(" ", ""));
     }
 
     @Test
     void anonymousSendersAreShownOnlyToModerators() throws Exception {
-        says(bob, "hidden");
+        sendGroupchat(bob, "hidden");
         assertLacks("bob@", archive(carol, ROOM, "").get(0));
         assertHas("jid='" + bob.jid + "'", archive(alice, ROOM, "").get(0));
         assertDone(setting("whois", "anyone"));
-        says(bob, "open");
+        sendGroupchat(bob, "open");
         assertEquals("open.", found(where("with", "bob@trestle.test")));
     }
 
     @Test
     void usersWhoMayNotJoinCannotReadTheArchive() throws Exception {
-        says(bob, "secret");
+        sendGroupchat(bob, "secret");
         assertDone(set(alice, admin("<item affiliation='outcast' jid='dave@trestle.test'/>")));
         assertQueryRefused(Condition.FORBIDDEN, "");
         assertDone(set(alice, admin("<item affiliation='none' jid='dave@trestle.test'/>")));

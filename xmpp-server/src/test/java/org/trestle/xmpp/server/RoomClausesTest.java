@@ -32,7 +32,7 @@ final class RoomClausesTest extends RoomFixture {
                                 "<item affiliation='outcast' jid='trestle.test'/><item affiliation='member' jid='carol@trestle.test'/>")));
         assertEquals(List.of("301", "110"), codes(bob.expectPresence(Presence.Type.UNAVAILABLE, in("bob"))));
         assertRefused(Condition.FORBIDDEN, enter(dave, "dave").expect());
-        says(carol, "still here");
+        sendGroupchat(carol, "still here");
     }
 
     @Test
@@ -106,8 +106,8 @@ final class RoomClausesTest extends RoomFixture {
 
     @Test
     void historyLimitsCountWholeStanzasAndAcceptAnyDate() throws Exception {
-        says(bob, "one");
-        says(bob, "two");
+        sendGroupchat(bob, "one");
+        sendGroupchat(bob, "two");
         assertEquals(List.of("two"), history("maxchars", "600"));
         assertEquals(List.of(), history("since", "+999999999-01-01T00:00:00Z"));
     }
@@ -182,12 +182,12 @@ final class RoomClausesTest extends RoomFixture {
         assertEquals(List.of("303", "110"), codes(phone.expectPresence(Presence.Type.UNAVAILABLE, in("bob-phone"))));
         assertEquals(List.of("110"), codes(phone.expectPresence(Presence.Type.AVAILABLE, in("bob"))));
         assertEquals("bob", item(reads(carol, "code='303'"), "nick"));
-        says(phone, "from the phone");
+        sendGroupchat(phone, "from the phone");
         assertEquals(in("bob"), reads(bob, "from the phone").from());
 
         bob.send(Presence.of(Presence.Type.UNAVAILABLE, null, in("bob")));
         upTo(bob, each -> each instanceof Presence left && left.type() == Presence.Type.UNAVAILABLE);
-        says(phone, "still here");
+        sendGroupchat(phone, "still here");
         assertEquals(in("bob"), reads(carol, "still here").from());
     }
 

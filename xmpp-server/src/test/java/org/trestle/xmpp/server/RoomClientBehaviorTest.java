@@ -53,7 +53,7 @@ final class RoomClientBehaviorTest {
         cluster.close();
     }
 
-    private static Peer says(Peer who, Payload what) {
+    private static Peer sendGroupchat(Peer who, Payload what) {
         return who.send(new Message(Message.Type.GROUPCHAT, Jid.of(ROOM), null, null, null, what));
     }
 
@@ -74,12 +74,13 @@ final class RoomClientBehaviorTest {
     @Test
     void historyOmitsChatStates() throws Exception {
         joinAll(alice, bob, carol);
-        says(bob, Peer.body("read this")).expectMessage("read this");
+        sendGroupchat(bob, Peer.body("read this")).expectMessage("read this");
         for (int i = 0; i < 25; i++) {
-            says(bob, Payload.of(Element.of("composing", STATES).build())).expect();
+            sendGroupchat(bob, Payload.of(Element.of("composing", STATES).build()))
+                    .expect();
         }
         Element secret = Element.of("no-store", HINTS).build();
-        says(
+        sendGroupchat(
                         bob,
                         Payload.of(
                                 Element.of("body", Namespaces.CLIENT)
@@ -109,7 +110,7 @@ final class RoomClientBehaviorTest {
                 .attribute("stamp", "2002-02-02T00:00:00Z")
                 .build();
         Element body = Element.of("body", Namespaces.CLIENT).text("old").build();
-        says(bob, Payload.of(body, forged, own));
+        sendGroupchat(bob, Payload.of(body, forged, own));
         assertEquals(
                 List.of("bob@trestle.test"),
                 alice.expectMessage("old").children().stream()

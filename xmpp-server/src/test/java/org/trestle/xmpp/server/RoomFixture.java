@@ -97,7 +97,7 @@ abstract class RoomFixture {
     }
 
     /** Sends a groupchat message and returns its stanza ID. */
-    static String says(Peer who, String bodies) throws Exception {
+    static String sendGroupchat(Peer who, String bodies) throws Exception {
         String body = "<body>" + bodies + "</body>";
         return stanzaId(reads(sends(who, Message.Type.GROUPCHAT, ROOM, body), body));
     }

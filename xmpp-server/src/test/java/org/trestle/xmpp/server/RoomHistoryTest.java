@@ -44,7 +44,7 @@ final class RoomHistoryTest extends RoomFixture {
 
     @Test
     void messageRejectedAtCommitIsHiddenAndDeleted() throws Exception {
-        says(bob, "in time");
+        sendGroupchat(bob, "in time");
         bobSendsTooLate("<body>too late</body>");
         assertEquals(List.of("in time"), bodies(enters(dave, "dave")));
         assertEquals(List.of("in time"), bodies(archive(alice, ROOM, "")));
@@ -65,7 +65,7 @@ final class RoomHistoryTest extends RoomFixture {
     @Test
     void restoredHistoryIsKeptAfterItsSenderHasLeft() throws Exception {
         for (String each : List.of("a", "b", "c", "d")) {
-            says(bob, each);
+            sendGroupchat(bob, each);
             cluster.timers.advance(Duration.ofMillis(1));
         }
         assertDone(set(alice, admin("<item nick='bob' role='none'/>")));

@@ -22,8 +22,8 @@ final class RoomModerationTest extends RoomFixture {
     @Test
     void retractionIsBroadcastAndDeletesTheContent() throws Exception {
         assertHas("urn:xmpp:message-moderate:1", get(dave, INFO));
-        String id = says(bob, "cheap pills");
-        says(carol, "hello");
+        String id = sendGroupchat(bob, "cheap pills");
+        sendGroupchat(carol, "hello");
         assertDone(set(alice, retract(id, "spam")));
         for (Peer each : List.of(bob, carol)) {
             Stanza notice = reads(each, "<retract xmlns='urn:xmpp:message-retract:1' id='" + id + "'>");
@@ -42,8 +42,8 @@ final class RoomModerationTest extends RoomFixture {
 
     @Test
     void theArchiveHasOneTombstoneFromWhichClientsPageOn() throws Exception {
-        String id = says(bob, "cheap pills");
-        says(carol, "hello");
+        String id = sendGroupchat(bob, "cheap pills");
+        sendGroupchat(carol, "hello");
         assertDone(set(alice, retract(id, "")));
         assertDone(set(alice, retract(id, "")));
         List<Stanza> all = archive(dave, ROOM, "");
@@ -55,7 +55,7 @@ final class RoomModerationTest extends RoomFixture {
 
     @Test
     void supportsTheOlderProtocolVersion() throws Exception {
-        String apply = "<apply-to xmlns='urn:xmpp:fasten:0' id='" + says(bob, "cheap pills") + "'>";
+        String apply = "<apply-to xmlns='urn:xmpp:fasten:0' id='" + sendGroupchat(bob, "cheap pills") + "'>";
         assertDone(
                 set(
                         alice,
@@ -68,14 +68,14 @@ final class RoomModerationTest extends RoomFixture {
     @Test
     void messageOutsideTheHistoryCanBeRetracted() throws Exception {
         assertDone(setting("historylength", "0"));
-        String id = says(bob, "cheap pills");
+        String id = sendGroupchat(bob, "cheap pills");
         assertDone(set(alice, retract(id, "")));
         assertHas("id='" + id + "'", reads(carol, "<retract "));
     }
 
     @Test
     void onlyModeratorsRetractAndOnlyOccupantMessages() throws Exception {
-        String id = says(bob, "hello");
+        String id = sendGroupchat(bob, "hello");
         assertRefused(Condition.FORBIDDEN, set(carol, retract(id, "")));
         assertRefused(Condition.FORBIDDEN, set(dave, retract(id, "")));
         assertRefused(Condition.ITEM_NOT_FOUND, set(alice, retract("zzzzzz", "")));
@@ -97,7 +97,7 @@ final class RoomModerationTest extends RoomFixture {
                     Condition.FORBIDDEN,
                     sends(bob, Message.Type.CHAT, ROOM + "/carol", forged).expect());
         }
-        says(bob, "what is urn:xmpp:message-moderate:1?");
+        sendGroupchat(bob, "what is urn:xmpp:message-moderate:1?");
         carol.expectMessage("what is urn:xmpp:message-moderate:1?");
     }
 }

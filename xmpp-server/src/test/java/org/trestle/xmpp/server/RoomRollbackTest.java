@@ -40,12 +40,12 @@ final class RoomRollbackTest extends RoomFixture {
     @Test
     void occupantsAndHistoryAreNotRolledBack() throws Exception {
         setting("persistentroom", "1");
-        says(alice, "before");
+        sendGroupchat(alice, "before");
         TestBackup backup = new TestBackup(tables());
         leave(bob, "bob");
         enters(dave, "dave");
         for (int i = 0; i < 22; i++) {
-            says(alice, "after " + i);
+            sendGroupchat(alice, "after " + i);
         }
         drain();
 
@@ -53,7 +53,7 @@ final class RoomRollbackTest extends RoomFixture {
 
         cluster.settleAll();
         alice.expectNothing();
-        says(dave, "still here");
+        sendGroupchat(dave, "still here");
         cluster.settleAll();
         bob.expectNothing();
         assertEquals("after 3", bodies(archive(alice, ROOM, "")).get(0));
@@ -76,7 +76,7 @@ final class RoomRollbackTest extends RoomFixture {
 
     @Test
     void theLiveRoomsOfAnOlderBackupAreIgnored() throws Exception {
-        says(alice, "before");
+        sendGroupchat(alice, "before");
         TestBackup backup = TestBackup.withLiveRooms(tables());
         leave(bob, "bob");
 
@@ -110,7 +110,7 @@ final class RoomRollbackTest extends RoomFixture {
         assertEquals("member", item(demoted, "affiliation"));
         assertEquals("participant", item(demoted, "role"));
         drain();
-        says(alice, "secret");
+        sendGroupchat(alice, "secret");
         cluster.settleAll();
         carol.expectNothing();
         dave.expectNothing();
@@ -124,7 +124,7 @@ final class RoomRollbackTest extends RoomFixture {
 
         backup.apply(tables(), true);
 
-        says(bob, "still here");
+        sendGroupchat(bob, "still here");
         leave(alice, "alice");
         leave(bob, "bob");
         leave(carol, "carol");
@@ -134,7 +134,7 @@ final class RoomRollbackTest extends RoomFixture {
     @Test
     void aDestroyedRoomReturnsWithItsHistoryAndWithoutOccupants() throws Exception {
         setting("persistentroom", "1");
-        says(bob, "minutes");
+        sendGroupchat(bob, "minutes");
         TestBackup backup = new TestBackup(tables());
         set(alice, "<query xmlns='" + MUC + "#owner'><destroy/></query>");
         drain();
@@ -157,7 +157,7 @@ final class RoomRollbackTest extends RoomFixture {
         set(alice, "<query xmlns='" + MUC + "#owner'><destroy/></query>");
         drain();
         enters(dave, "dave");
-        says(dave, "in the other room");
+        sendGroupchat(dave, "in the other room");
 
         backup.apply(tables(), true);
 

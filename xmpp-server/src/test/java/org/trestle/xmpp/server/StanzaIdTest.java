@@ -107,12 +107,13 @@ final class StanzaIdTest {
         for (Message.Type type : List.of(Message.Type.CHAT, Message.Type.HEADLINE)) {
             alice.send(Message.of(
                     type, null, bob.jid, body, id("BOB@trestle.test", "forged"), origin, other, id("", "none")));
-            Message came = bob.expectMessage("a & b");
+            Message received = bob.expectMessage("a & b");
             List<Element> expected = List.of(body, origin, other, id("", "none"));
-            assertEquals(expected, came.children().subList(0, 4));
-            assertEquals(type == Message.Type.CHAT ? 5 : 4, came.children().size());
+            assertEquals(expected, received.children().subList(0, 4));
+            assertEquals(type == Message.Type.CHAT ? 5 : 4, received.children().size());
             assertNotEquals(
-                    "forged", came.children().get(came.children().size() - 1).attribute("id"));
+                    "forged",
+                    received.children().get(received.children().size() - 1).attribute("id"));
         }
     }
 

@@ -170,12 +170,12 @@ final class StreamDrainerTest {
         int ofAlice = 0;
         int ofBridge = 0;
         for (int i = 0; i < 42; i++) {
-            Message came = (Message) moved.expect();
-            boolean isAlice = String.valueOf(came.from()).startsWith("alice");
+            Message received = (Message) moved.expect();
+            boolean isAlice = String.valueOf(received.from()).startsWith("alice");
             String number = Integer.toString(isAlice ? ofAlice++ : ofBridge++);
             assertEquals(
                     Peer.body((isAlice ? "alice " : "cb2 ") + number).xml(),
-                    came.content().xml());
+                    received.content().xml());
         }
         far.expectNothing();
     }

@@ -39,9 +39,9 @@ final class StreamErrorsTest {
     private static final String STREAMS = " xmlns:stream='http://etherx.jabber.org/streams'";
     private static final String OPEN =
             "<stream:stream to='trestle.test' version='1.0' xmlns='jabber:client'" + STREAMS + ">";
-    private static final String WHO_FAILS = "bug";
+    private static final String FAILING_USER = "bug";
 
-    private static final String WHO_EXPIRES = "brief";
+    private static final String EXPIRING_USER = "brief";
 
     /**
      * The server never sends this error. Authentication involves nothing outside the cluster, and the RFC requires
@@ -81,10 +81,10 @@ final class StreamErrorsTest {
         public @Nullable SaslExchange start(String mechanism, SaslOffer offer) {
             return response -> {
                 String name = new String(response, StandardCharsets.UTF_8).split("\0")[1];
-                if (name.equals(WHO_FAILS)) {
+                if (name.equals(FAILING_USER)) {
                     throw new IllegalStateException("an internal error");
                 }
-                Instant until = name.equals(WHO_EXPIRES) ? Instant.now() : null;
+                Instant until = name.equals(EXPIRING_USER) ? Instant.now() : null;
                 return CompletableFuture.completedFuture(new SaslStep.Success(new byte[0], name, until));
             };
         }
@@ -163,7 +163,7 @@ final class StreamErrorsTest {
         return wire;
     }
 
-    private Wire say(String xml) throws Exception {
+    private Wire connectAndSend(String xml) throws Exception {
         return kept(new Wire(clients(USUAL))).send(xml);
     }
 
@@ -186,23 +186,23 @@ final class StreamErrorsTest {
 
     private Map<Condition, Provocation> provocations() {
         Map<Condition, Provocation> all = new EnumMap<>(Condition.class);
-        all.put(Condition.BAD_FORMAT, () -> say(OPEN.replace("<stream:stream", "<stream:river")));
-        all.put(Condition.BAD_NAMESPACE_PREFIX, () -> say(OPEN.replace(STREAMS, "")));
+        all.put(Condition.BAD_FORMAT, () -> connectAndSend(OPEN.replace("<stream:stream", "<stream:river")));
+        all.put(Condition.BAD_NAMESPACE_PREFIX, () -> connectAndSend(OPEN.replace(STREAMS, "")));
         all.put(Condition.CONFLICT, this::conflict);
         all.put(
                 Condition.CONNECTION_TIMEOUT,
                 () -> kept(new Wire(
                         clients(HASTY)))); // The client sends nothing, because a write could fail after the timeout.
         all.put(Condition.HOST_GONE, this::hostGone);
-        all.put(Condition.HOST_UNKNOWN, () -> say(OPEN.replace("trestle.test", "nowhere.test")));
-        all.put(Condition.IMPROPER_ADDRESSING, () -> say(OPEN.replace("to='trestle.test'", "")));
-        all.put(Condition.INTERNAL_SERVER_ERROR, () -> say(OPEN + Wire.auth(WHO_FAILS)));
+        all.put(Condition.HOST_UNKNOWN, () -> connectAndSend(OPEN.replace("trestle.test", "nowhere.test")));
+        all.put(Condition.IMPROPER_ADDRESSING, () -> connectAndSend(OPEN.replace("to='trestle.test'", "")));
+        all.put(Condition.INTERNAL_SERVER_ERROR, () -> connectAndSend(OPEN + Wire.auth(FAILING_USER)));
         all.put(Condition.INVALID_FROM, () -> bound(USUAL, "mallory").send("<message from='alice@trestle.test'/>"));
-        all.put(Condition.INVALID_NAMESPACE, () -> say(OPEN.replace("jabber:client", "jabber:server")));
+        all.put(Condition.INVALID_NAMESPACE, () -> connectAndSend(OPEN.replace("jabber:client", "jabber:server")));
         all.put(
                 Condition.INVALID_XML,
                 () -> bound(USUAL, "mallory").send("<enable xmlns='urn:xmpp:sm:3'/><a xmlns='urn:xmpp:sm:3'/>"));
-        all.put(Condition.NOT_AUTHORIZED, () -> say(OPEN + "<message/>"));
+        all.put(Condition.NOT_AUTHORIZED, () -> connectAndSend(OPEN + "<message/>"));
         all.put(Condition.NOT_WELL_FORMED, () -> bound(USUAL, "mallory").send("<message><a></b></message>"));
         all.put(Condition.POLICY_VIOLATION, () -> bound(USUAL, "mallory").send("<a>".repeat(1_000)));
         all.put(Condition.RESET, this::expired);
@@ -213,7 +213,7 @@ final class StreamErrorsTest {
         all.put(
                 Condition.UNDEFINED_CONDITION,
                 () -> bound(USUAL, "mallory").send("<enable xmlns='urn:xmpp:sm:3'/><a xmlns='urn:xmpp:sm:3' h='9'/>"));
-        all.put(Condition.UNSUPPORTED_ENCODING, () -> say("<?xml version='1.0' encoding='UTF-16'?>"));
+        all.put(Condition.UNSUPPORTED_ENCODING, () -> connectAndSend("<?xml version='1.0' encoding='UTF-16'?>"));
         all.put(
                 Condition.UNSUPPORTED_FEATURE,
                 () -> kept(new Wire(clients(STRICT)))
@@ -221,7 +221,7 @@ final class StreamErrorsTest {
         all.put(
                 Condition.UNSUPPORTED_STANZA_TYPE,
                 () -> bound(USUAL, "mallory").send("<message xmlns='jabber:server'/>"));
-        all.put(Condition.UNSUPPORTED_VERSION, () -> say(OPEN.replace("version='1.0'", "version='0.9'")));
+        all.put(Condition.UNSUPPORTED_VERSION, () -> connectAndSend(OPEN.replace("version='1.0'", "version='0.9'")));
         return all;
     }
 
@@ -234,7 +234,7 @@ final class StreamErrorsTest {
     private Wire hostGone() throws Exception {
         commit(Change.of().put("domains", "other.test", new byte[0]));
         String other = OPEN.replace("trestle.test", "other.test");
-        Wire wire = say(other);
+        Wire wire = connectAndSend(other);
         wire.until("</stream:features>");
         wire.send(Wire.auth("oscar")).until("<success[^>]*>");
         wire.send(other).until("</stream:features>");
@@ -252,7 +252,7 @@ final class StreamErrorsTest {
     }
 
     private Wire expired() throws Exception {
-        return kept(Wire.authenticated(clients(USUAL), WHO_EXPIRES))
+        return kept(Wire.authenticated(clients(USUAL), EXPIRING_USER))
                 .send("<iq type='set' id='b'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'/></iq>");
     }
 

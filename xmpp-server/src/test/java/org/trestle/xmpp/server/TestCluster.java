@@ -250,7 +250,7 @@ final class TestCluster implements AutoCloseable {
             key.ensure().toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
             callBridges = new TableCallBridges(tables, new SecureRandom());
             accounts = new TableAccounts(tables, derivation, timers::now);
-            core = new ServerCore(new ServerCore.Parts(
+            core = new ServerCore(new ServerCore.Dependencies(
                     this,
                     new NoMechanisms(),
                     accounts,

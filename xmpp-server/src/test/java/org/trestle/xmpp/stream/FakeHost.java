@@ -155,7 +155,7 @@ public final class FakeHost implements StreamHost, ComponentHost {
         private final XmppStream stream;
         private final Jid self;
         private boolean counting;
-        private int came;
+        private int receivedCount;
         private int sent;
 
         private Echo(XmppStream stream, Jid self) {
@@ -166,7 +166,7 @@ public final class FakeHost implements StreamHost, ComponentHost {
         @Override
         public void stanza(Stanza stanza) {
             events.add("stanza " + stanza.name());
-            came += counting ? 1 : 0;
+            receivedCount += counting ? 1 : 0;
             if (stanza.child("bug", "urn:bug") != null) {
                 throw new IllegalStateException("an internal error in a session");
             }
@@ -200,7 +200,7 @@ public final class FakeHost implements StreamHost, ComponentHost {
 
         @Override
         public int handled() {
-            return came;
+            return receivedCount;
         }
 
         @Override
@@ -212,7 +212,7 @@ public final class FakeHost implements StreamHost, ComponentHost {
 
         @Override
         public void answered(@Nullable Stanza reply) {
-            came += counting ? 1 : 0;
+            receivedCount += counting ? 1 : 0;
             if (reply != null) {
                 stream.send(reply);
             }

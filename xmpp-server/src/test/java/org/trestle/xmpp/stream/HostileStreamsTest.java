@@ -17,8 +17,8 @@ import org.trestle.xmpp.xml.XmlLimits;
  * is measured after each chunk.
  */
 final class HostileStreamsTest {
-    private static final XmlLimits STRANGER = XmlLimits.BEFORE_AUTHENTICATION;
-    private static final XmlLimits KNOWN = XmlLimits.AFTER_AUTHENTICATION;
+    private static final XmlLimits UNAUTHENTICATED = XmlLimits.BEFORE_AUTHENTICATION;
+    private static final XmlLimits AUTHENTICATED = XmlLimits.AFTER_AUTHENTICATION;
     private static final String RESTRICTED = "restricted-xml";
     private static final String POLICY = "policy-violation";
 
@@ -68,50 +68,50 @@ final class HostileStreamsTest {
         begin(Kind.CLIENT);
         peer.send("<message><body>");
         for (int i = 0; peer.received().isEmpty(); i++) {
-            assertTrue(i < KNOWN.maxBytes(), "the stream was not closed");
+            assertTrue(i < AUTHENTICATED.maxBytes(), "the stream was not closed");
             peer.send("xxxxxxxxxxxxxxxx");
         }
-        assertPolicy(KNOWN, "bytes in one first-level element");
+        assertPolicy(AUTHENTICATED, "bytes in one first-level element");
     }
 
     @Test
     void oversizeHeader() {
-        peer.send("<stream:stream to='" + "x".repeat(STRANGER.maxBytes()));
-        assertPolicy(STRANGER, "bytes in one stream header");
+        peer.send("<stream:stream to='" + "x".repeat(UNAUTHENTICATED.maxBytes()));
+        assertPolicy(UNAUTHENTICATED, "bytes in one stream header");
     }
 
     @Test
     void oversizeStanzaBeforeAuthentication() {
         begin(Kind.OPENED);
-        peer.send("<auth>" + "x".repeat(STRANGER.maxBytes()));
-        assertPolicy(STRANGER, "bytes in one first-level element");
+        peer.send("<auth>" + "x".repeat(UNAUTHENTICATED.maxBytes()));
+        assertPolicy(UNAUTHENTICATED, "bytes in one first-level element");
     }
 
     @Test
     void oversizeStanza() {
         begin(Kind.CLIENT);
-        peer.send("<message><body>" + "x".repeat(KNOWN.maxBytes()));
-        assertPolicy(KNOWN, "bytes in one first-level element");
+        peer.send("<message><body>" + "x".repeat(AUTHENTICATED.maxBytes()));
+        assertPolicy(AUTHENTICATED, "bytes in one first-level element");
     }
 
     @Test
     void oversizeHandshakeOfAComponent() {
         begin(Kind.COMPONENT);
-        peer.send("<handshake>" + "a".repeat(STRANGER.maxBytes()));
-        assertPolicy(STRANGER, "bytes in one first-level element");
+        peer.send("<handshake>" + "a".repeat(UNAUTHENTICATED.maxBytes()));
+        assertPolicy(UNAUTHENTICATED, "bytes in one first-level element");
     }
 
     @Test
     void oversizeAttribute() {
         begin(Kind.CLIENT);
-        peer.send("<message id='" + "x".repeat(KNOWN.maxBytes()));
-        assertPolicy(KNOWN, "bytes in one first-level element");
+        peer.send("<message id='" + "x".repeat(AUTHENTICATED.maxBytes()));
+        assertPolicy(AUTHENTICATED, "bytes in one first-level element");
     }
 
     @Test
     void endlessWhiteSpaceIsNotBuffered() {
         begin(Kind.CLIENT);
-        peer.send(" ".repeat(4 * KNOWN.maxBytes()));
+        peer.send(" ".repeat(4 * AUTHENTICATED.maxBytes()));
         assertTrue(peer.isOpen());
         assertTrue(peer.peakBytes() <= TABLES, "kept: " + peer.peakBytes());
     }
@@ -119,7 +119,7 @@ final class HostileStreamsTest {
     @Test
     void bytesAfterTheEndAreDiscarded() {
         begin(Kind.CLIENT);
-        peer.send("<a></b>" + "<x>".repeat(KNOWN.maxBytes()));
+        peer.send("<a></b>" + "<x>".repeat(AUTHENTICATED.maxBytes()));
         assertEnds("not-well-formed", TABLES);
     }
 
@@ -127,14 +127,14 @@ final class HostileStreamsTest {
     void deepStanza() {
         begin(Kind.CLIENT);
         peer.send("<message>" + "<a>".repeat(100_000));
-        assertPolicy(KNOWN, "elements are nested more than");
+        assertPolicy(AUTHENTICATED, "elements are nested more than");
     }
 
     @Test
     void deepBeforeAuthentication() {
         begin(Kind.OPENED);
         peer.send("<auth>" + "<a>".repeat(100_000));
-        assertPolicy(STRANGER, "elements are nested more than");
+        assertPolicy(UNAUTHENTICATED, "elements are nested more than");
     }
 
     @Test
@@ -143,7 +143,7 @@ final class HostileStreamsTest {
         peer.send("<message to='example.com'>" + "<a/>".repeat(60_000) + "</message>");
         assertTrue(peer.isOpen());
         // The position of each child is retained until the stanza is complete.
-        assertTrue(peer.peakBytes() <= 4 * KNOWN.maxBytes() + TABLES, "kept: " + peer.peakBytes());
+        assertTrue(peer.peakBytes() <= 4 * AUTHENTICATED.maxBytes() + TABLES, "kept: " + peer.peakBytes());
         assertTrue(peer.retainedBytes() <= TABLES, "still kept: " + peer.retainedBytes());
     }
 
@@ -151,7 +151,7 @@ final class HostileStreamsTest {
     void wideTag() {
         begin(Kind.CLIENT);
         peer.send("<message" + many(1000, i -> " a" + i + "=''") + "/>");
-        assertPolicy(KNOWN, "attributes in one tag");
+        assertPolicy(AUTHENTICATED, "attributes in one tag");
     }
 
     @Test
@@ -185,14 +185,14 @@ final class HostileStreamsTest {
     void nameFlood() {
         begin(Kind.CLIENT);
         peer.send("<message>" + many(5000, i -> "<n" + i + "/>"));
-        assertPolicy(KNOWN, "distinct names in one element");
+        assertPolicy(AUTHENTICATED, "distinct names in one element");
     }
 
     @Test
     void nameFloodBeforeAuthentication() {
         begin(Kind.OPENED);
         peer.send("<auth>" + many(2000, i -> "<n" + i + "/>"));
-        assertPolicy(STRANGER, "distinct names in one element");
+        assertPolicy(UNAUTHENTICATED, "distinct names in one element");
     }
 
     /** The names have the same Java string hash: each of twelve bits selects one of two colliding letter pairs. */
@@ -207,7 +207,7 @@ final class HostileStreamsTest {
                                         .mapToObj(bit -> (i >> bit & 1) == 0 ? "Aa" : "BB")
                                         .collect(Collectors.joining())
                                 + "/>"));
-        assertPolicy(KNOWN, "distinct names in one element");
+        assertPolicy(AUTHENTICATED, "distinct names in one element");
     }
 
     @Test
@@ -215,14 +215,14 @@ final class HostileStreamsTest {
         begin(Kind.CLIENT);
         peer.send("<message><" + "n".repeat(100_000));
         peer.send("/>");
-        assertPolicy(KNOWN, "a name of more than");
+        assertPolicy(AUTHENTICATED, "a name of more than");
     }
 
     @Test
     void namespaceFlood() {
         begin(Kind.CLIENT);
         peer.send("<message>" + many(10, i -> "<a" + many(20, k -> " xmlns:p" + (20 * i + k) + "='u'") + ">"));
-        assertPolicy(KNOWN, "namespace declarations in scope");
+        assertPolicy(AUTHENTICATED, "namespace declarations in scope");
     }
 
     /** Many elements use the prefix of one long namespace. */
@@ -230,16 +230,16 @@ final class HostileStreamsTest {
     void namespaceBomb() {
         begin(Kind.CLIENT);
         peer.send("<message xmlns:p='" + "u".repeat(100_000) + "'>" + "<p:a/>".repeat(20_000) + "</message>");
-        assertPolicy(KNOWN, "a namespace of more than");
+        assertPolicy(AUTHENTICATED, "a namespace of more than");
     }
 
     @Test
     void namespaceBombOfManySmallOnes() {
         begin(Kind.CLIENT);
-        int max = KNOWN.maxAttributes();
+        int max = AUTHENTICATED.maxAttributes();
         peer.send("<message" + many(max, i -> " xmlns:p" + i + "='" + "u".repeat(200) + "'") + ">"
                 + many(max, i -> "<p" + i + ":a/>") + "<a/>".repeat(50_000) + "</message>");
-        assertPolicy(KNOWN, "after its inherited prefixes are redeclared");
+        assertPolicy(AUTHENTICATED, "after its inherited prefixes are redeclared");
     }
 
     private static String many(int count, IntFunction<String> each) {

@@ -51,7 +51,7 @@ import org.trestle.xmpp.stream.transport.tcp.XmppTls;
 final class TlsTest {
     private static final TestCertificate SERVER = TestCertificate.create();
     private static final TestCertificate CLIENT = TestCertificate.create();
-    private static final TestCertificate STRANGER = TestCertificate.create();
+    private static final TestCertificate UNTRUSTED = TestCertificate.create();
     private static final EventLoopGroup GROUP = Transports.group(2, "tls-test");
 
     private final FakeHost host = new FakeHost();
@@ -153,7 +153,7 @@ final class TlsTest {
             client.login("juliet", "balcony");
             assertEquals(List.of(), channel().certificates());
         }
-        for (TestCertificate shown : List.of(CLIENT, STRANGER)) {
+        for (TestCertificate shown : List.of(CLIENT, UNTRUSTED)) {
             for (String version : List.of("TLSv1.3", "TLSv1.2")) {
                 try (WireClient client = connect().with(shown)) {
                     client.startTlsOf(List.of(version));

@@ -26,18 +26,18 @@ public final class DayBench {
     private DayBench() {}
 
     private record Options(int hours, int faster, Path output) {
-        static Options of(List<String> words) {
+        static Options of(List<String> arguments) {
             int hours = 24;
             int faster = 16;
             Path output = Path.of("docs/bench");
-            Iterator<String> rest = words.iterator();
-            while (rest.hasNext()) {
-                String word = rest.next();
-                switch (word) {
-                    case "--hours" -> hours = Integer.parseInt(rest.next());
-                    case "--faster" -> faster = Integer.parseInt(rest.next());
-                    case "--output" -> output = Path.of(rest.next());
-                    default -> throw new IllegalArgumentException("there is no option " + word);
+            Iterator<String> remaining = arguments.iterator();
+            while (remaining.hasNext()) {
+                String argument = remaining.next();
+                switch (argument) {
+                    case "--hours" -> hours = Integer.parseInt(remaining.next());
+                    case "--faster" -> faster = Integer.parseInt(remaining.next());
+                    case "--output" -> output = Path.of(remaining.next());
+                    default -> throw new IllegalArgumentException("there is no option " + argument);
                 }
             }
             if (hours < 1 || faster < 1) {
@@ -48,21 +48,21 @@ public final class DayBench {
     }
 
     /** Runs the benchmark. The arguments are the distribution, a directory for the nodes' data, and the options. */
-    public static void main(String[] words) {
-        List<String> all = List.of(words);
+    public static void main(String[] arguments) {
+        List<String> all = List.of(arguments);
         Options options;
         try {
             options = Options.of(all.subList(2, all.size()));
-        } catch (IllegalArgumentException | NoSuchElementException wrong) {
-            System.err.print("bench: " + wrong.getMessage() + "\n" + USAGE);
+        } catch (IllegalArgumentException | NoSuchElementException invalid) {
+            System.err.print("bench: " + invalid.getMessage() + "\n" + USAGE);
             System.exit(2);
             return;
         }
         try {
             // Fail now rather than after a day if the directory cannot be created.
             Files.createDirectories(options.output);
-            String page =
-                    measured(Path.of(words[0]), Path.of(words[1]), options).page();
+            String page = measured(Path.of(arguments[0]), Path.of(arguments[1]), options)
+                    .page();
             System.out.println(page);
             Files.writeString(options.output.resolve("day.md"), page);
         } catch (IOException failed) {
@@ -80,7 +80,7 @@ public final class DayBench {
             List<List<Long>> memory = watched(cluster, options);
             long elections = cluster.term() - term;
             cluster.stop();
-            FastClock.tidy(processes);
+            FastClock.deleteSharedMemory(processes);
             return new MemoryReport(options.faster, cluster.uptime(), elections, memory);
         }
     }

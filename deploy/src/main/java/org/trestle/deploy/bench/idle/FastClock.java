@@ -38,7 +38,7 @@ final class FastClock {
      * Removes the shared memory files that libfaketime leaves behind when a process calls exec, as the node's launcher
      * does.
      */
-    static void tidy(List<Long> ended) throws IOException {
+    static void deleteSharedMemory(List<Long> ended) throws IOException {
         for (long process : ended) {
             Files.deleteIfExists(Path.of("/dev/shm/faketime_shm_" + process));
             Files.deleteIfExists(Path.of("/dev/shm/sem.faketime_sem_" + process));

@@ -38,18 +38,18 @@ public final class IdleBench {
     private IdleBench() {}
 
     private record Options(int warmUp, int seconds, Path output) {
-        static Options of(List<String> words) {
+        static Options of(List<String> arguments) {
             int warmUp = 180;
             int seconds = 60;
             Path output = Path.of("docs/bench");
-            Iterator<String> rest = words.iterator();
-            while (rest.hasNext()) {
-                String word = rest.next();
-                switch (word) {
-                    case "--warm-up" -> warmUp = Integer.parseInt(rest.next());
-                    case "--seconds" -> seconds = Integer.parseInt(rest.next());
-                    case "--output" -> output = Path.of(rest.next());
-                    default -> throw new IllegalArgumentException("there is no option " + word);
+            Iterator<String> remaining = arguments.iterator();
+            while (remaining.hasNext()) {
+                String argument = remaining.next();
+                switch (argument) {
+                    case "--warm-up" -> warmUp = Integer.parseInt(remaining.next());
+                    case "--seconds" -> seconds = Integer.parseInt(remaining.next());
+                    case "--output" -> output = Path.of(remaining.next());
+                    default -> throw new IllegalArgumentException("there is no option " + argument);
                 }
             }
             if (warmUp < 0 || seconds < 1) {
@@ -60,17 +60,17 @@ public final class IdleBench {
     }
 
     /** Runs the benchmark. The arguments are the distribution, a directory for the nodes' data, and the options. */
-    public static void main(String[] words) throws IOException {
-        List<String> all = List.of(words);
+    public static void main(String[] arguments) throws IOException {
+        List<String> all = List.of(arguments);
         Options options;
         try {
             options = Options.of(all.subList(2, all.size()));
-        } catch (IllegalArgumentException | NoSuchElementException wrong) {
-            System.err.print("bench: " + wrong.getMessage() + "\n" + USAGE);
+        } catch (IllegalArgumentException | NoSuchElementException invalid) {
+            System.err.print("bench: " + invalid.getMessage() + "\n" + USAGE);
             System.exit(2);
             return;
         }
-        String page = measured(Path.of(words[0]), Path.of(words[1]), options);
+        String page = measured(Path.of(arguments[0]), Path.of(arguments[1]), options);
         Files.writeString(options.output.resolve("idle.md"), page);
         System.out.println(page);
     }
@@ -79,9 +79,9 @@ public final class IdleBench {
         try (IdleCluster cluster = IdleCluster.form(distribution, scratch)) {
             pause(Duration.ofSeconds(options.warmUp));
             List<ResourceUsage> before = cluster.costs();
-            long begun = System.nanoTime();
+            long startNanos = System.nanoTime();
             pause(Duration.ofSeconds(options.seconds));
-            double micros = (System.nanoTime() - begun) / 1000.0;
+            double micros = (System.nanoTime() - startNanos) / 1000.0;
             List<ResourceUsage> after = cluster.costs();
             int leader = cluster.leader();
             List<String> rows = new ArrayList<>();

@@ -78,10 +78,10 @@ final class IdleCluster implements AutoCloseable {
     Duration restart(int node) throws IOException {
         nodes.get(node).stop();
         long seen = count(node, READY);
-        long begun = System.nanoTime();
+        long startNanos = System.nanoTime();
         start(node, Map.of());
         await(node, READY, seen);
-        return Duration.ofNanos(System.nanoTime() - begun);
+        return Duration.ofNanos(System.nanoTime() - startNanos);
     }
 
     /** Stops all nodes, then starts them simultaneously with new logs and the given environment. */
@@ -98,9 +98,9 @@ final class IdleCluster implements AutoCloseable {
 
     /** Waits until the node's log contains the text more than {@code seen} times. */
     private void await(int node, String words, long seen) throws IOException {
-        long begun = System.nanoTime();
+        long startNanos = System.nanoTime();
         while (count(node, words) == seen) {
-            if (System.nanoTime() - begun > READY_TIMEOUT.toNanos()) {
+            if (System.nanoTime() - startNanos > READY_TIMEOUT.toNanos()) {
                 throw new IOException("node " + node + " is not ready; see " + log(node));
             }
             LockSupport.parkNanos(Duration.ofMillis(20).toNanos());

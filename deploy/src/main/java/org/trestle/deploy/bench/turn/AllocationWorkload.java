@@ -64,8 +64,8 @@ final class AllocationWorkload implements Workload<TurnBenchmarkServer> {
             ResourceUsage before = ResourceUsage.of(server.processes());
             long start = System.nanoTime();
             load.open(BATCH_SIZE, ClientLink.Kind.UDP, server.plain(), null, false);
-            long took = System.nanoTime() - start;
-            return new Opened(ResourceUsage.of(server.processes()).cpuMicros() - before.cpuMicros(), took);
+            long elapsedNanos = System.nanoTime() - start;
+            return new Opened(ResourceUsage.of(server.processes()).cpuMicros() - before.cpuMicros(), elapsedNanos);
         }
     }
 }

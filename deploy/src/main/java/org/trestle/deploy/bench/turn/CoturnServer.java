@@ -75,7 +75,7 @@ final class CoturnServer implements TurnBenchmarkServer {
 
     /** Returns the command line. */
     List<String> command(BenchmarkCertificate keys) {
-        List<String> words = new ArrayList<>(List.of(
+        List<String> arguments = new ArrayList<>(List.of(
                 program.toString(),
                 "-n",
                 "-m",
@@ -112,10 +112,10 @@ final class CoturnServer implements TurnBenchmarkServer {
         // Newer versions disable DTLS and the CLI by default, and the newest ones exit when given these options.
         for (String option : List.of("--no-dtls", "--no-cli")) {
             if (Pattern.compile("(?m)^\\s*" + option + "\\s").matcher(help).find()) {
-                words.add(option);
+                arguments.add(option);
             }
         }
-        return words;
+        return arguments;
     }
 
     @Override

@@ -16,9 +16,9 @@ final class CpuAffinity {
 
     /** Returns a command that runs a server on the first core. */
     static ProcessBuilder first(String... command) {
-        List<String> words = new ArrayList<>(PINNED ? List.of("taskset", "-c", "0") : List.of());
-        words.addAll(List.of(command));
-        return new ProcessBuilder(words);
+        List<String> arguments = new ArrayList<>(PINNED ? List.of("taskset", "-c", "0") : List.of());
+        arguments.addAll(List.of(command));
+        return new ProcessBuilder(arguments);
     }
 
     /** Pins this process to all cores except the first, which is reserved for the server. */

@@ -20,11 +20,11 @@ final class PacketLatencyHistogram {
 
     /** Returns the latency in microseconds that the fraction {@code share} of the packets did not exceed. */
     int micros(double share) {
-        long wanted = (long) Math.ceil(share * total);
+        long rank = (long) Math.ceil(share * total);
         long sum = 0;
         for (int micros = 0; micros < LONGEST_MICROS; micros++) {
             sum += counts[micros];
-            if (sum >= wanted) {
+            if (sum >= rank) {
                 return micros + 1;
             }
         }

@@ -55,8 +55,8 @@ final class PacketPacer implements EpollIoHandle {
     }
 
     /** Sets the histogram that records latencies, or stops recording if it is null. */
-    void recordTo(@Nullable PacketLatencyHistogram wanted) {
-        delays = wanted;
+    void recordTo(@Nullable PacketLatencyHistogram newHistogram) {
+        delays = newHistogram;
     }
 
     /** Records the arrival of a packet that was sent at {@code sentNanos}. */

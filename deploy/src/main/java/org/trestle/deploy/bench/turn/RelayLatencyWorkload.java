@@ -48,29 +48,29 @@ final class RelayLatencyWorkload implements Workload<TurnBenchmarkServer> {
             load.awaitDelivered(RelayWorkload.WARM_PACKETS, seconds.warm());
             load.pace(RATE, SIZE, false);
             RelayWorkload.sleep(WARM_SECONDS);
-            PacketLatencyHistogram without = load.delays(seconds.measured() / 2);
+            PacketLatencyHistogram withoutRelay = load.delays(seconds.measured() / 2);
             load.pace(RATE, SIZE, true);
             RelayWorkload.sleep(WARM_SECONDS);
             long lost = load.lost();
             ResourceUsage before = ResourceUsage.of(server.processes());
-            PacketLatencyHistogram with = load.delays(seconds.measured());
+            PacketLatencyHistogram withRelay = load.delays(seconds.measured());
             ResourceUsage after = ResourceUsage.of(server.processes());
             lost = load.lost() - lost;
-            if (with.count() == 0 || without.count() == 0) {
+            if (withRelay.count() == 0 || withoutRelay.count() == 0) {
                 throw new IOException("no packets arrived");
             }
             // Subtract the median latency without a relay, not its 99th percentile, so that delays caused by the host
             // are attributed to the relay and the result is conservative.
-            double added = Math.max(0, with.micros(0.99) - without.micros(0.5));
+            double added = Math.max(0, withRelay.micros(0.99) - withoutRelay.micros(0.5));
             String note = String.format(
                     Locale.ROOT,
                     "total: p50 %d, p99 %d, p99.9 %d; without a relay: p50 %d, p99 %d; CPU %.1f µs/packet",
-                    with.micros(0.5),
-                    with.micros(0.99),
-                    with.micros(0.999),
-                    without.micros(0.5),
-                    without.micros(0.99),
-                    (after.cpuMicros() - before.cpuMicros()) / (double) with.count());
+                    withRelay.micros(0.5),
+                    withRelay.micros(0.99),
+                    withRelay.micros(0.999),
+                    withoutRelay.micros(0.5),
+                    withoutRelay.micros(0.99),
+                    (after.cpuMicros() - before.cpuMicros()) / (double) withRelay.count());
             return new Sample(added, lost == 0 ? note : note + ", " + lost + " lost");
         }
     }

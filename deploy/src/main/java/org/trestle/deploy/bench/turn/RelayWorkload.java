@@ -82,7 +82,7 @@ final class RelayWorkload implements Workload<TurnBenchmarkServer> {
             long start = System.nanoTime();
             sleep(seconds.measured());
             ResourceUsage after = ResourceUsage.of(server.processes());
-            double took = (System.nanoTime() - start) / 1e9;
+            double elapsedSeconds = (System.nanoTime() - start) / 1e9;
             packets = load.delivered() - packets;
             lost = load.lost() - lost;
             if (load.disordered() > 0 || packets == 0) {
@@ -90,7 +90,7 @@ final class RelayWorkload implements Workload<TurnBenchmarkServer> {
                         load.disordered() + " packets arrived out of order, " + packets + " arrived in total");
             }
             double value = (after.cpuMicros() - before.cpuMicros()) / (double) packets;
-            String note = String.format(Locale.ROOT, "%.0f k/s", packets / took / 1_000);
+            String note = String.format(Locale.ROOT, "%.0f k/s", packets / elapsedSeconds / 1_000);
             return new Sample(
                     value,
                     lost == 0

@@ -29,11 +29,11 @@ final class StreamLink implements ClientLink {
                 .option(ChannelOption.TCP_NODELAY, true)
                 .handler(new ChannelInitializer<>() {
                     @Override
-                    protected void initChannel(Channel made) {
+                    protected void initChannel(Channel newChannel) {
                         if (tls != null) {
-                            made.pipeline().addLast(tls.newHandler(made.alloc()));
+                            newChannel.pipeline().addLast(tls.newHandler(newChannel.alloc()));
                         }
-                        made.pipeline().addLast(new Frames(StreamLink.this, receiver));
+                        newChannel.pipeline().addLast(new Frames(StreamLink.this, receiver));
                     }
                 })
                 .connect(server)

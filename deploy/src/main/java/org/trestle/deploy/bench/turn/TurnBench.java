@@ -22,7 +22,7 @@ public final class TurnBench {
     private static final String SECONDS = "seconds";
 
     // The targets for the CPU time per packet, in microseconds.
-    private static final double SINGLE = 4.2;
+    private static final double SINGLE_PACKET_TARGET_MICROS = 4.2;
     private static final double RUNS_OF_4 = 3.4;
     private static final double BURSTS = 1.2;
     private static final double TCP = 4.0;
@@ -56,31 +56,31 @@ public final class TurnBench {
         private Path output = Path.of("docs/bench");
         private final List<String> only = new ArrayList<>();
 
-        private Options(List<String> words) {
-            Iterator<String> rest = words.iterator();
-            while (rest.hasNext()) {
-                String word = rest.next();
-                switch (word) {
-                    case "--rounds" -> rounds = Integer.parseInt(rest.next());
-                    case "--seconds" -> seconds = Integer.parseInt(rest.next());
+        private Options(List<String> arguments) {
+            Iterator<String> remaining = arguments.iterator();
+            while (remaining.hasNext()) {
+                String argument = remaining.next();
+                switch (argument) {
+                    case "--rounds" -> rounds = Integer.parseInt(remaining.next());
+                    case "--seconds" -> seconds = Integer.parseInt(remaining.next());
                     case "--alone" -> peers = false;
                     case "--redraw" -> redraw = true;
-                    case "--coturn" -> coturns.add(Path.of(rest.next()));
-                    case "--only" -> only.add(rest.next());
-                    case "--output" -> output = Path.of(rest.next());
-                    default -> throw new IllegalArgumentException("there is no option " + word);
+                    case "--coturn" -> coturns.add(Path.of(remaining.next()));
+                    case "--only" -> only.add(remaining.next());
+                    case "--output" -> output = Path.of(remaining.next());
+                    default -> throw new IllegalArgumentException("there is no option " + argument);
                 }
             }
         }
     }
 
     /** Runs the benchmark. The arguments are the distribution, a directory for the servers' data, and the options. */
-    public static void main(String[] words) throws IOException {
+    public static void main(String[] arguments) throws IOException {
         try {
-            List<String> all = List.of(words);
-            run(Path.of(words[0]), Path.of(words[1]), new Options(all.subList(2, all.size())));
-        } catch (IllegalArgumentException | NoSuchElementException wrong) {
-            System.err.print("bench: " + wrong.getMessage() + "\n" + USAGE);
+            List<String> all = List.of(arguments);
+            run(Path.of(arguments[0]), Path.of(arguments[1]), new Options(all.subList(2, all.size())));
+        } catch (IllegalArgumentException | NoSuchElementException invalid) {
+            System.err.print("bench: " + invalid.getMessage() + "\n" + USAGE);
             System.exit(2);
         }
     }
@@ -138,10 +138,10 @@ public final class TurnBench {
         RelayWorkload.Seconds first = new RelayWorkload.Seconds(20, measured);
         RelayWorkload.Seconds later = new RelayWorkload.Seconds(5, measured);
         List<Workload<TurnBenchmarkServer>> all = new ArrayList<>();
-        all.add(udp("single packets, 160 bytes, to peers", 256, 1, 160, true, first, SINGLE));
-        all.add(udp("single packets, 160 bytes, to clients", 256, 1, 160, false, later, SINGLE));
+        all.add(udp("single packets, 160 bytes, to peers", 256, 1, 160, true, first, SINGLE_PACKET_TARGET_MICROS));
+        all.add(udp("single packets, 160 bytes, to clients", 256, 1, 160, false, later, SINGLE_PACKET_TARGET_MICROS));
         all.add(udp("runs of 4, 160 bytes, to peers", 256, 4, 160, true, later, RUNS_OF_4));
-        all.add(udp("single packets, 1200 bytes, to peers", 256, 1, 1200, true, later, SINGLE));
+        all.add(udp("single packets, 1200 bytes, to peers", 256, 1, 1200, true, later, SINGLE_PACKET_TARGET_MICROS));
         all.add(udp("bursts of 16, 160 bytes, to peers", 1024, 16, 160, true, later, BURSTS));
         all.add(udp("bursts of 16, 160 bytes, to clients", 1024, 16, 160, false, later, BURSTS));
         all.add(udp("bursts of 16, 1200 bytes, to peers", 1024, 16, 1200, true, later, BURSTS));

@@ -129,15 +129,15 @@ final class TurnLoad implements AutoCloseable {
         }
     }
 
-    void failed(String why) {
-        setUp.completeExceptionally(new IOException(why));
+    void failed(String reason) {
+        setUp.completeExceptionally(new IOException(reason));
     }
 
     /** Starts sending, and continues until the generator is closed. */
-    void start(Shape wanted) throws IOException {
+    void start(Shape newShape) throws IOException {
         on(() -> {
-            shape = wanted;
-            pump();
+            shape = newShape;
+            fillWindow();
         });
         executor.scheduleAtFixedRate(this::recover, LOST_AFTER_MILLIS, LOST_AFTER_MILLIS, TimeUnit.MILLISECONDS);
     }
@@ -203,11 +203,11 @@ final class TurnLoad implements AutoCloseable {
         if (pacer != null) {
             pacer.arrived(bytes.getLong(at + Long.BYTES));
         }
-        pump();
+        fillWindow();
         return number;
     }
 
-    private void pump() {
+    private void fillWindow() {
         int directions = (shape.toPeer() ? 1 : 0) + (shape.toClient() ? 1 : 0);
         long room = (long) shape.window() * directions;
         if (shape.window() == 0) {
@@ -229,7 +229,7 @@ final class TurnLoad implements AutoCloseable {
     private void recover() {
         if (delivered.get() == seen) {
             inFlight = 0;
-            pump();
+            fillWindow();
         }
         seen = delivered.get();
     }

@@ -31,24 +31,24 @@ final class BenchmarkRoom {
 
     /** Makes the first user join the room and unlock it for the other users. */
     void open() throws IOException {
-        enter(0);
+        join(0);
         occupants.get(0).request(OPEN.formatted(jid), "result");
     }
 
     /**
      * Makes one user join the room, and waits for the subject, which is the last stanza that a new occupant receives.
      */
-    void enter(int person) throws IOException {
-        occupants.get(person).request(presence(person), "<subject");
-        occupants.get(person).request("", "</message>");
+    void join(int user) throws IOException {
+        occupants.get(user).request(presence(user), "<subject");
+        occupants.get(user).request("", "</message>");
     }
 
-    String presence(int person) {
-        return "<presence to='" + jid + "/p" + person + "'><x xmlns='http://jabber.org/protocol/muc'>"
+    String presence(int user) {
+        return "<presence to='" + jid + "/p" + user + "'><x xmlns='http://jabber.org/protocol/muc'>"
                 + "<history maxstanzas='0'/></x></presence>";
     }
 
-    String leaving(int person) {
-        return "<presence type='unavailable' to='" + jid + "/p" + person + "'/>";
+    String leaving(int user) {
+        return "<presence type='unavailable' to='" + jid + "/p" + user + "'/>";
     }
 }

@@ -47,7 +47,7 @@ final class EjabberdServer implements XmppBenchmarkServer {
         Path key = directory.resolve("bench.key");
         Path certificate = directory.resolve("bench.crt");
         Path both = directory.resolve("bench.pem");
-        SelfSignedCertificate.make(key, certificate, DOMAIN);
+        SelfSignedCertificate.create(key, certificate, DOMAIN);
         SelfSignedCertificate.join(key, certificate, both);
         Path config = directory.resolve("ejabberd.yml");
         Files.writeString(

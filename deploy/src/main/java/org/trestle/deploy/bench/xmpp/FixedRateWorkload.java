@@ -12,7 +12,7 @@ import org.trestle.deploy.bench.Workload;
 /** Sends 1,000 messages per second in an open loop. Latency is measured from the scheduled send time. */
 final class FixedRateWorkload implements Workload<XmppBenchmarkServer> {
     private static final int RATE = 1000;
-    private static final double AIM = 60;
+    private static final double TARGET_MICROS = 60;
     private static final double P99_AIM = 1;
 
     private final ThroughputWorkload.Seconds seconds;
@@ -43,7 +43,7 @@ final class FixedRateWorkload implements Workload<XmppBenchmarkServer> {
 
     @Override
     public List<PerformanceTarget> targets() {
-        return List.of(PerformanceTarget.atMost(XmppBench.OURS, AIM));
+        return List.of(PerformanceTarget.atMost(XmppBench.TRESTLE, TARGET_MICROS));
     }
 
     @Override
@@ -87,7 +87,7 @@ final class FixedRateWorkload implements Workload<XmppBenchmarkServer> {
                     new SecondaryResult(
                             "p99 ms",
                             latencies.percentile(0.99),
-                            List.of(PerformanceTarget.atMost(XmppBench.OURS, P99_AIM))));
+                            List.of(PerformanceTarget.atMost(XmppBench.TRESTLE, P99_AIM))));
         }
     }
 }

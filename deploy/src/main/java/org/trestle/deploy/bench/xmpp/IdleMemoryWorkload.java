@@ -51,7 +51,7 @@ final class IdleMemoryWorkload implements Workload<XmppBenchmarkServer> {
             case TLS -> 25;
             case WEB_SOCKET -> 30;
         };
-        return List.of(PerformanceTarget.atMost(XmppBench.OURS, targetKib));
+        return List.of(PerformanceTarget.atMost(XmppBench.TRESTLE, targetKib));
     }
 
     @Override

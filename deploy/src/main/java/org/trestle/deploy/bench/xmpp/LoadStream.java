@@ -231,20 +231,20 @@ final class LoadStream extends ChannelInboundHandlerAdapter {
         context.close();
     }
 
-    static <T> T await(CompletableFuture<T> future, String what) throws IOException {
-        return await(future, what, TIMEOUT_SECONDS);
+    static <T> T await(CompletableFuture<T> future, String description) throws IOException {
+        return await(future, description, TIMEOUT_SECONDS);
     }
 
-    static <T> T await(CompletableFuture<T> future, String what, int seconds) throws IOException {
+    static <T> T await(CompletableFuture<T> future, String description, int seconds) throws IOException {
         try {
             return future.get(seconds, TimeUnit.SECONDS);
         } catch (ExecutionException failed) {
-            throw new IOException(what + ": " + failed.getCause(), failed);
+            throw new IOException(description + ": " + failed.getCause(), failed);
         } catch (TimeoutException late) {
-            throw new IOException("no response within " + seconds + " s: " + what, late);
+            throw new IOException("no response within " + seconds + " s: " + description, late);
         } catch (InterruptedException interrupted) {
             Thread.currentThread().interrupt();
-            throw new IOException("interrupted: " + what, interrupted);
+            throw new IOException("interrupted: " + description, interrupted);
         }
     }
 }

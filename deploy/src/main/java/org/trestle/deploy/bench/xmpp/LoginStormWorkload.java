@@ -47,7 +47,7 @@ final class LoginStormWorkload implements Workload<XmppBenchmarkServer> {
 
     @Override
     public List<PerformanceTarget> targets() {
-        return List.of(PerformanceTarget.ofBest(XmppBench.OURS, SHARE, "Prosody", "ejabberd"));
+        return List.of(PerformanceTarget.ofBest(XmppBench.TRESTLE, SHARE, "Prosody", "ejabberd"));
     }
 
     @Override

@@ -49,7 +49,7 @@ final class LoginWorkload implements Workload<XmppBenchmarkServer> {
 
     @Override
     public List<PerformanceTarget> targets() {
-        return List.of(PerformanceTarget.atMost(XmppBench.OURS, transport == ClientTransport.TLS ? 1.4 : 0.6));
+        return List.of(PerformanceTarget.atMost(XmppBench.TRESTLE, transport == ClientTransport.TLS ? 1.4 : 0.6));
     }
 
     @Override

@@ -32,17 +32,17 @@ public final class OverloadBench {
     private OverloadBench() {}
 
     record Options(Duration warmUp, Duration phase, int factor) {
-        static Options of(List<String> words) {
+        static Options of(List<String> arguments) {
             int warmUp = 60;
             int seconds = 20;
             int factor = 10;
-            for (Iterator<String> rest = words.iterator(); rest.hasNext(); ) {
-                String word = rest.next();
-                switch (word) {
-                    case "--warm-up" -> warmUp = Integer.parseInt(rest.next());
-                    case "--seconds" -> seconds = Integer.parseInt(rest.next());
-                    case "--factor" -> factor = Integer.parseInt(rest.next());
-                    default -> throw new IllegalArgumentException("there is no option " + word);
+            for (Iterator<String> remaining = arguments.iterator(); remaining.hasNext(); ) {
+                String argument = remaining.next();
+                switch (argument) {
+                    case "--warm-up" -> warmUp = Integer.parseInt(remaining.next());
+                    case "--seconds" -> seconds = Integer.parseInt(remaining.next());
+                    case "--factor" -> factor = Integer.parseInt(remaining.next());
+                    default -> throw new IllegalArgumentException("there is no option " + argument);
                 }
             }
             if (warmUp < 1 || seconds < 1 || factor < 1) {
@@ -93,17 +93,17 @@ public final class OverloadBench {
      * Runs the benchmark and exits with 1 if a target is missed. The arguments are the distribution, a directory for
      * the nodes' data, and the options.
      */
-    public static void main(String[] words) throws IOException {
-        List<String> all = List.of(words);
+    public static void main(String[] arguments) throws IOException {
+        List<String> all = List.of(arguments);
         Options options;
         try {
             options = Options.of(all.subList(2, all.size()));
-        } catch (IllegalArgumentException | NoSuchElementException wrong) {
-            System.err.print("bench: " + wrong.getMessage() + "\n" + USAGE);
+        } catch (IllegalArgumentException | NoSuchElementException invalid) {
+            System.err.print("bench: " + invalid.getMessage() + "\n" + USAGE);
             System.exit(2);
             return;
         }
-        Result result = measure(Path.of(words[0]), Path.of(words[1]), options);
+        Result result = measure(Path.of(arguments[0]), Path.of(arguments[1]), options);
         System.out.print(report(result));
         System.exit(result.safe() && result.goodput() >= TARGET ? 0 : 1);
     }

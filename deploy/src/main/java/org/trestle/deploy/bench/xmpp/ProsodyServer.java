@@ -46,7 +46,7 @@ final class ProsodyServer implements XmppBenchmarkServer {
         }
         Path key = directory.resolve("bench.key");
         Path certificate = directory.resolve("bench.crt");
-        SelfSignedCertificate.make(key, certificate, DOMAIN);
+        SelfSignedCertificate.create(key, certificate, DOMAIN);
         Path config = directory.resolve("prosody.cfg.lua");
         Files.writeString(
                 config,

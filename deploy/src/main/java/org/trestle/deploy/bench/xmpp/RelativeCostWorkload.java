@@ -12,22 +12,22 @@ final class RelativeCostWorkload implements Workload<XmppBenchmarkServer> {
     private final ThroughputWorkload.Kind kind;
     private final ThroughputWorkload.Kind other;
     private final String difference;
-    private final PerformanceTarget aim;
-    private final Predicate<XmppBenchmarkServer> suits;
+    private final PerformanceTarget target;
+    private final Predicate<XmppBenchmarkServer> applicable;
     private final ThroughputWorkload.Seconds seconds;
 
     private RelativeCostWorkload(
             ThroughputWorkload.Kind kind,
             ThroughputWorkload.Kind other,
             String difference,
-            PerformanceTarget aim,
-            Predicate<XmppBenchmarkServer> suits,
+            PerformanceTarget target,
+            Predicate<XmppBenchmarkServer> applicable,
             ThroughputWorkload.Seconds seconds) {
         this.kind = kind;
         this.other = other;
         this.difference = difference;
-        this.aim = aim;
-        this.suits = suits;
+        this.target = target;
+        this.applicable = applicable;
         this.seconds = seconds;
     }
 
@@ -36,7 +36,7 @@ final class RelativeCostWorkload implements Workload<XmppBenchmarkServer> {
                 ThroughputWorkload.Kind.WEB_SOCKETS,
                 ThroughputWorkload.Kind.SECURED_CLIENTS,
                 "over TLS",
-                PerformanceTarget.atMost(XmppBench.OURS, 1.5),
+                PerformanceTarget.atMost(XmppBench.TRESTLE, 1.5),
                 server -> server.clients().equals(server.otherClients()),
                 seconds);
     }
@@ -69,7 +69,7 @@ final class RelativeCostWorkload implements Workload<XmppBenchmarkServer> {
 
     @Override
     public boolean appliesTo(XmppBenchmarkServer server) {
-        return suits.test(server);
+        return applicable.test(server);
     }
 
     @Override
@@ -83,6 +83,6 @@ final class RelativeCostWorkload implements Workload<XmppBenchmarkServer> {
                         "CPU relative to the same workload " + difference,
                         sample.value() / before.value(),
                         String.format(Locale.ROOT, "%.2f µs %s", before.value(), difference),
-                        List.of(aim)));
+                        List.of(target)));
     }
 }

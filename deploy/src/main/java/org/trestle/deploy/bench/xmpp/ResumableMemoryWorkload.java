@@ -11,7 +11,7 @@ import org.trestle.deploy.bench.Workload;
 /** Measures the memory of idle clients, first without resumption and then after each has enabled it. */
 final class ResumableMemoryWorkload implements Workload<XmppBenchmarkServer> {
     private static final int SETTLE_SECONDS = 5;
-    private static final double AIM = 1.2;
+    private static final double TARGET_RATIO = 1.2;
 
     private final int count;
 
@@ -60,15 +60,15 @@ final class ResumableMemoryWorkload implements Workload<XmppBenchmarkServer> {
             long after = ResourceUsage.of(server.processes()).memoryBytes();
             streams.forEach(LoadStream::close);
             double without = (alike - before) / 1024.0 / count;
-            double with = (after - before) / 1024.0 / count;
+            double withResumption = (after - before) / 1024.0 / count;
             return new Sample(
-                    with,
+                    withResumption,
                     String.format(Locale.ROOT, "%d MiB in total", after >> 20),
                     new SecondaryResult(
                             "memory relative to the same workload without resumption",
-                            with / without,
+                            withResumption / without,
                             String.format(Locale.ROOT, "%.2f KiB without resumption", without),
-                            List.of(PerformanceTarget.atMost(XmppBench.OURS_ON_THREE, AIM))));
+                            List.of(PerformanceTarget.atMost(XmppBench.OURS_ON_THREE, TARGET_RATIO))));
         }
     }
 }

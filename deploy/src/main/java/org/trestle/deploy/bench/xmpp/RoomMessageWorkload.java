@@ -15,7 +15,7 @@ final class RoomMessageWorkload implements Workload<XmppBenchmarkServer> {
     private static final int OCCUPANTS = 200;
     private static final int WINDOW = 10;
     private static final int WARM_MINUTES = 2;
-    private static final double AIM = 2;
+    private static final double TARGET_MICROS = 2;
     private static final double SHARE = 0.25;
 
     private final ThroughputWorkload.Seconds seconds;
@@ -47,7 +47,7 @@ final class RoomMessageWorkload implements Workload<XmppBenchmarkServer> {
     @Override
     public List<PerformanceTarget> targets() {
         return List.of(
-                PerformanceTarget.atMost(XmppBench.OURS_ON_THREE, AIM),
+                PerformanceTarget.atMost(XmppBench.OURS_ON_THREE, TARGET_MICROS),
                 PerformanceTarget.ofBest(XmppBench.OURS_ON_THREE, SHARE, "Prosody", "ejabberd"));
     }
 
@@ -57,10 +57,10 @@ final class RoomMessageWorkload implements Workload<XmppBenchmarkServer> {
             BenchmarkRoom room = new BenchmarkRoom(load, server, "talk", OCCUPANTS);
             room.open();
             for (int i = 1; i < OCCUPANTS; i++) {
-                room.enter(i);
+                room.join(i);
             }
             ThroughputWorkload.after(load, 1);
-            WindowedFlow lane = new WindowedFlow(room.occupants().get(0), message(room.jid()), WINDOW, null);
+            WindowedFlow flow = new WindowedFlow(room.occupants().get(0), message(room.jid()), WINDOW, null);
             int[] readers = new int[WINDOW + 1]; // The number of recipients so far, for each message in flight.
             for (LoadStream reader : room.occupants()) {
                 long[] read = {0};
@@ -74,27 +74,27 @@ final class RoomMessageWorkload implements Workload<XmppBenchmarkServer> {
                         }
                     }
                     if (over > 0) {
-                        lane.arrived(over);
+                        flow.arrived(over);
                     }
                 });
             }
-            ThroughputWorkload.on(load, lane::open);
+            ThroughputWorkload.on(load, flow::open);
             for (int minutes = 0; minutes < WARM_MINUTES; minutes++) {
                 ThroughputWorkload.after(load, 60);
                 // A client that is silent for minutes would be disconnected.
                 room.occupants().forEach(each -> each.write(" "));
             }
             JitWarmUp.await(load, server.processes());
-            long before = ThroughputWorkload.on(load, List.of(lane));
+            long before = ThroughputWorkload.on(load, List.of(flow));
             ResourceUsage start = ResourceUsage.of(server.processes());
             long from = System.nanoTime();
             ThroughputWorkload.after(load, seconds.measured());
-            long messages = (ThroughputWorkload.on(load, List.of(lane)) - before) * OCCUPANTS;
+            long messages = (ThroughputWorkload.on(load, List.of(flow)) - before) * OCCUPANTS;
             long micros = ResourceUsage.of(server.processes()).cpuMicros() - start.cpuMicros();
             double rate = messages / ((System.nanoTime() - from) / 1e9);
-            ThroughputWorkload.on(load, lane::stop);
-            ThroughputWorkload.awaitDelivery(load, List.of(lane));
-            ThroughputWorkload.on(load, lane::release);
+            ThroughputWorkload.on(load, flow::stop);
+            ThroughputWorkload.awaitDelivery(load, List.of(flow));
+            ThroughputWorkload.on(load, flow::release);
             if (messages == 0) {
                 throw new IOException("no message arrived");
             }

@@ -10,7 +10,7 @@ final class SelfSignedCertificate {
 
     private SelfSignedCertificate() {}
 
-    static void make(Path key, Path certificate, String domain) throws IOException {
+    static void create(Path key, Path certificate, String domain) throws IOException {
         ServerProcess.run(
                 new ProcessBuilder(
                         "openssl",

@@ -35,11 +35,11 @@ final class ThroughputWorkload implements Workload<XmppBenchmarkServer> {
         COMPONENTS("component to component", 4.5);
 
         private final String title;
-        private final double aim;
+        private final double target;
 
-        Kind(String title, double aim) {
+        Kind(String title, double target) {
             this.title = title;
-            this.aim = aim;
+            this.target = target;
         }
 
         String title() {
@@ -85,27 +85,27 @@ final class ThroughputWorkload implements Workload<XmppBenchmarkServer> {
     @Override
     public List<PerformanceTarget> targets() {
         return List.of(
-                PerformanceTarget.atMost(XmppBench.OURS, kind.aim),
-                PerformanceTarget.ofBest(XmppBench.OURS_ON_TWO, OF_TWO_NODES, XmppBench.OURS));
+                PerformanceTarget.atMost(XmppBench.TRESTLE, kind.target),
+                PerformanceTarget.ofBest(XmppBench.OURS_ON_TWO, OF_TWO_NODES, XmppBench.TRESTLE));
     }
 
     @Override
     public Sample run(XmppBenchmarkServer server) throws IOException {
         try (XmppLoad load = new XmppLoad()) {
-            List<WindowedFlow> lanes = lanes(load, server);
-            on(load, () -> lanes.forEach(WindowedFlow::open));
+            List<WindowedFlow> flows = flows(load, server);
+            on(load, () -> flows.forEach(WindowedFlow::open));
             after(load, seconds.warm());
             JitWarmUp.await(load, server.processes());
-            long before = on(load, lanes);
+            long before = on(load, flows);
             ResourceUsage start = ResourceUsage.of(server.processes());
             long from = System.nanoTime();
             after(load, seconds.measured());
-            long messages = on(load, lanes) - before;
+            long messages = on(load, flows) - before;
             long micros = ResourceUsage.of(server.processes()).cpuMicros() - start.cpuMicros();
             double rate = messages / ((System.nanoTime() - from) / 1e9);
-            on(load, () -> lanes.forEach(WindowedFlow::stop));
-            awaitDelivery(load, lanes);
-            on(load, () -> lanes.forEach(WindowedFlow::release));
+            on(load, () -> flows.forEach(WindowedFlow::stop));
+            awaitDelivery(load, flows);
+            on(load, () -> flows.forEach(WindowedFlow::release));
             if (messages == 0) {
                 throw new IOException("no message arrived");
             }
@@ -113,7 +113,7 @@ final class ThroughputWorkload implements Workload<XmppBenchmarkServer> {
         }
     }
 
-    private List<WindowedFlow> lanes(XmppLoad load, XmppBenchmarkServer server) throws IOException {
+    private List<WindowedFlow> flows(XmppLoad load, XmppBenchmarkServer server) throws IOException {
         return switch (kind) {
             case CLIENTS -> pairs(load, server, ClientTransport.PLAIN, null);
             case RESUMABLE -> resumable(load, server);
@@ -132,21 +132,21 @@ final class ThroughputWorkload implements Workload<XmppBenchmarkServer> {
             ClientTransport transport,
             @org.jspecify.annotations.Nullable LatencyHistogram latencies)
             throws IOException {
-        List<WindowedFlow> lanes = new ArrayList<>();
+        List<WindowedFlow> flows = new ArrayList<>();
         for (int i = 0; i < PAIRS; i++) {
             LoadStream sender = load.client(transport.to(server), transport, i, "s");
             LoadStream receiver = load.client(transport.toOther(server), transport, PAIRS + i, "r");
-            WindowedFlow lane = new WindowedFlow(
+            WindowedFlow flow = new WindowedFlow(
                     sender, message("", user(PAIRS + i, "r")), latencies == null ? WINDOW : 4096, latencies);
-            receiver.count(lane::arrived);
-            lanes.add(lane);
+            receiver.count(flow::arrived);
+            flows.add(flow);
         }
-        return lanes;
+        return flows;
     }
 
     /** Like {@link #pairs}, with stream management: receivers send acknowledgements, and senders request them. */
     private static List<WindowedFlow> resumable(XmppLoad load, XmppBenchmarkServer server) throws IOException {
-        List<WindowedFlow> lanes = new ArrayList<>();
+        List<WindowedFlow> flows = new ArrayList<>();
         for (int i = 0; i < PAIRS; i++) {
             LoadStream sender = load.client(server.clients(), ClientTransport.PLAIN, i, "s");
             LoadStream receiver = load.client(server.otherClients(), ClientTransport.PLAIN, PAIRS + i, "r");
@@ -154,57 +154,57 @@ final class ThroughputWorkload implements Workload<XmppBenchmarkServer> {
                 stream.request(ENABLE, "<enabled");
                 stream.request("", ">");
             }
-            WindowedFlow lane = new WindowedFlow(sender, message("", user(PAIRS + i, "r")), WINDOW, null);
+            WindowedFlow flow = new WindowedFlow(sender, message("", user(PAIRS + i, "r")), WINDOW, null);
             receiver.count(messages -> {
-                long before = lane.received();
-                lane.arrived(messages);
-                if (before / MESSAGES_PER_ACK != lane.received() / MESSAGES_PER_ACK) {
-                    receiver.write("<a xmlns='urn:xmpp:sm:3' h='" + lane.received() + "'/>");
+                long before = flow.received();
+                flow.arrived(messages);
+                if (before / MESSAGES_PER_ACK != flow.received() / MESSAGES_PER_ACK) {
+                    receiver.write("<a xmlns='urn:xmpp:sm:3' h='" + flow.received() + "'/>");
                     sender.write("<r xmlns='urn:xmpp:sm:3'/>");
                 }
             });
-            lanes.add(lane);
+            flows.add(flow);
         }
-        return lanes;
+        return flows;
     }
 
     private static List<WindowedFlow> fromComponent(XmppLoad load, XmppBenchmarkServer server) throws IOException {
         LoadStream component = load.component(server, server.components(), 1);
-        List<WindowedFlow> lanes = new ArrayList<>();
+        List<WindowedFlow> flows = new ArrayList<>();
         for (int i = 0; i < PAIRS; i++) {
             LoadStream receiver = load.client(server.otherClients(), ClientTransport.PLAIN, i, "r");
-            WindowedFlow lane =
+            WindowedFlow flow =
                     new WindowedFlow(component, message("a@" + server.component(1), user(i, "r")), WINDOW, null);
-            receiver.count(lane::arrived);
-            lanes.add(lane);
+            receiver.count(flow::arrived);
+            flows.add(flow);
         }
-        return lanes;
+        return flows;
     }
 
     private static List<WindowedFlow> toComponent(XmppLoad load, XmppBenchmarkServer server) throws IOException {
         LoadStream component = load.component(server, server.otherComponents(), 1);
-        List<WindowedFlow> lanes = new ArrayList<>();
+        List<WindowedFlow> flows = new ArrayList<>();
         for (int i = 0; i < PAIRS; i++) {
             LoadStream sender = load.client(server.clients(), ClientTransport.PLAIN, i, "s");
-            lanes.add(new WindowedFlow(sender, message("", "a@" + server.component(1)), WINDOW, null));
+            flows.add(new WindowedFlow(sender, message("", "a@" + server.component(1)), WINDOW, null));
         }
         int[] next = {0};
         component.count(messages -> {
             // The receiver does not parse the sender of a message, so arrivals are assigned to the flows in turn.
             for (int i = 0; i < messages; i++) {
-                lanes.get(next[0]++ % lanes.size()).arrived(1);
+                flows.get(next[0]++ % flows.size()).arrived(1);
             }
         });
-        return lanes;
+        return flows;
     }
 
     private static List<WindowedFlow> betweenComponents(XmppLoad load, XmppBenchmarkServer server) throws IOException {
         LoadStream from = load.component(server, server.components(), 1);
         LoadStream to = load.component(server, server.otherComponents(), 2);
-        WindowedFlow lane = new WindowedFlow(
+        WindowedFlow flow = new WindowedFlow(
                 from, message("a@" + server.component(1), "b@" + server.component(2)), PAIRS * WINDOW, null);
-        to.count(lane::arrived);
-        return List.of(lane);
+        to.count(flow::arrived);
+        return List.of(flow);
     }
 
     static String user(int number, String resource) {
@@ -220,10 +220,10 @@ final class ThroughputWorkload implements Workload<XmppBenchmarkServer> {
         LoadStream.await(CompletableFuture.runAsync(task, load.group().next()), "the load");
     }
 
-    static long on(XmppLoad load, List<WindowedFlow> lanes) throws IOException {
+    static long on(XmppLoad load, List<WindowedFlow> flows) throws IOException {
         return LoadStream.await(
                 CompletableFuture.supplyAsync(
-                        () -> lanes.stream().mapToLong(WindowedFlow::received).sum(),
+                        () -> flows.stream().mapToLong(WindowedFlow::received).sum(),
                         load.group().next()),
                 "the load");
     }
@@ -236,16 +236,16 @@ final class ThroughputWorkload implements Workload<XmppBenchmarkServer> {
     }
 
     /** Waits until all sent messages have arrived. Throws if any were lost or duplicated. */
-    static void awaitDelivery(XmppLoad load, List<WindowedFlow> lanes) throws IOException {
+    static void awaitDelivery(XmppLoad load, List<WindowedFlow> flows) throws IOException {
         long sent = 0;
         long received = 0;
         for (int seconds = 0; seconds < 10; seconds++) {
             sent = LoadStream.await(
                     CompletableFuture.supplyAsync(
-                            () -> lanes.stream().mapToLong(WindowedFlow::sent).sum(),
+                            () -> flows.stream().mapToLong(WindowedFlow::sent).sum(),
                             load.group().next()),
                     "the load");
-            received = on(load, lanes);
+            received = on(load, flows);
             if (sent == received) {
                 return;
             }

@@ -49,7 +49,7 @@ final class TrestleXmppServer implements XmppBenchmarkServer {
 
     private static String nameOf(int nodes) {
         return switch (nodes) {
-            case 1 -> XmppBench.OURS;
+            case 1 -> XmppBench.TRESTLE;
             case 2 -> XmppBench.OURS_ON_TWO;
             default -> XmppBench.OURS_ON_THREE;
         };
@@ -145,20 +145,20 @@ final class TrestleXmppServer implements XmppBenchmarkServer {
     }
 
     /** Runs a command of the program {@code trestle} on the first node. */
-    void console(String... words) throws IOException {
-        runProgram("trestle", 0, "", words);
+    void console(String... arguments) throws IOException {
+        runProgram("trestle", 0, "", arguments);
     }
 
-    private String runCommand(int node, String input, String... words) throws IOException {
-        return runProgram("xmpp", node, input, words);
+    private String runCommand(int node, String input, String... arguments) throws IOException {
+        return runProgram("xmpp", node, input, arguments);
     }
 
-    private String runProgram(String program, int node, String input, String... words) throws IOException {
+    private String runProgram(String program, int node, String input, String... arguments) throws IOException {
         ProcessBuilder builder = new ProcessBuilder(
                 distribution.resolve("bin").resolve(program).toString(),
                 "--node",
                 data(node).toString());
-        builder.command().addAll(List.of(words));
+        builder.command().addAll(List.of(arguments));
         return ServerProcess.run(builder, input);
     }
 

@@ -23,11 +23,11 @@ final class WarmUpRuns {
     static int run(Once once) throws IOException {
         long late = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);
         double least = Double.MAX_VALUE;
-        int alike = 0;
+        int runsWithoutGain = 0;
         int rehearsals = 0;
-        while (System.nanoTime() < late && (alike < 3 || rehearsals < MIN_RUNS)) {
+        while (System.nanoTime() < late && (runsWithoutGain < 3 || rehearsals < MIN_RUNS)) {
             double micros = once.cpuMicros();
-            alike = micros > least * IMPROVEMENT_THRESHOLD ? alike + 1 : 0;
+            runsWithoutGain = micros > least * IMPROVEMENT_THRESHOLD ? runsWithoutGain + 1 : 0;
             least = Math.min(least, micros);
             rehearsals++;
         }

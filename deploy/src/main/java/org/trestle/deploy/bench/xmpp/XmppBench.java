@@ -13,7 +13,7 @@ import org.trestle.deploy.bench.Workload;
 
 /** The entry point of {@code deploy/bench xmpp}. */
 public final class XmppBench {
-    static final String OURS = "Trestle";
+    static final String TRESTLE = "Trestle";
     static final String OURS_ON_TWO = "Trestle, two nodes";
     static final String OURS_ON_THREE = "Trestle, three nodes";
     static final String BASELINE = "Baseline, three nodes";
@@ -58,35 +58,35 @@ public final class XmppBench {
         private final List<String> only = new ArrayList<>();
         private final List<String> servers = new ArrayList<>();
 
-        private Options(List<String> words) {
-            Iterator<String> rest = words.iterator();
-            while (rest.hasNext()) {
-                String word = rest.next();
-                switch (word) {
-                    case "--rounds" -> rounds = Integer.parseInt(rest.next());
-                    case "--seconds" -> seconds = Integer.parseInt(rest.next());
+        private Options(List<String> arguments) {
+            Iterator<String> remaining = arguments.iterator();
+            while (remaining.hasNext()) {
+                String argument = remaining.next();
+                switch (argument) {
+                    case "--rounds" -> rounds = Integer.parseInt(remaining.next());
+                    case "--seconds" -> seconds = Integer.parseInt(remaining.next());
                     case "--alone" -> peers = false;
-                    case "--baseline" -> baseline = Path.of(rest.next()).toAbsolutePath();
+                    case "--baseline" -> baseline = Path.of(remaining.next()).toAbsolutePath();
                     case "--two-nodes" -> twoNodes = true;
                     case "--redraw" -> redraw = true;
-                    case "--name" -> name = rest.next();
-                    case "--only" -> only.add(rest.next());
-                    case "--server" -> servers.add(rest.next());
-                    case "--output" -> output = Path.of(rest.next());
-                    default -> throw new IllegalArgumentException("there is no option " + word);
+                    case "--name" -> name = remaining.next();
+                    case "--only" -> only.add(remaining.next());
+                    case "--server" -> servers.add(remaining.next());
+                    case "--output" -> output = Path.of(remaining.next());
+                    default -> throw new IllegalArgumentException("there is no option " + argument);
                 }
             }
         }
     }
 
     /** Runs the benchmark. The arguments are the distribution, a directory for the servers' data, and the options. */
-    public static void main(String[] words) throws IOException {
+    public static void main(String[] arguments) throws IOException {
         try {
-            List<String> all = List.of(words);
+            List<String> all = List.of(arguments);
             Options options = new Options(all.subList(2, all.size()));
-            run(Path.of(words[0]), Path.of(words[1]), options);
-        } catch (IllegalArgumentException | NoSuchElementException wrong) {
-            System.err.print("bench: " + wrong.getMessage() + "\n" + USAGE);
+            run(Path.of(arguments[0]), Path.of(arguments[1]), options);
+        } catch (IllegalArgumentException | NoSuchElementException invalid) {
+            System.err.print("bench: " + invalid.getMessage() + "\n" + USAGE);
             System.exit(2);
         }
     }

@@ -21,7 +21,7 @@ final class CoturnFinderTest {
     @TempDir
     private Path directory;
 
-    private Path program(String name, String says, String options) throws IOException {
+    private Path program(String name, String output, String options) throws IOException {
         Path program = directory.resolve(name);
         Files.writeString(program, """
                 #!/bin/sh
@@ -29,7 +29,7 @@ final class CoturnFinderTest {
                 --version) echo "%s" ;;
                 *) echo "%s"; exit 255 ;;
                 esac
-                """.formatted(says, options));
+                """.formatted(output, options));
         assertTrue(program.toFile().setExecutable(true));
         return program;
     }

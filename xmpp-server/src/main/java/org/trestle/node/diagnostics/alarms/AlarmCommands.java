@@ -89,28 +89,26 @@ public final class AlarmCommands implements Capability {
 
     private static Finding finding(ReportedAlarm seen) {
         Alarm alarm = seen.active().alarm();
-        String words = seen.description() + " (for "
+        String text = seen.description() + " (for "
                 + DurationText.format(seen.active().age()) + ")";
         return switch (alarm.type()) {
             case Alarm.QUORUM_LOST ->
                 new Finding(
                         Layer.CLUSTER,
                         seen.node().isEmpty() ? Set.of(ServerFunction.LOGINS, ServerFunction.BRIDGES) : Set.of(),
-                        words,
+                        text,
                         alarm.remedy());
             case Alarm.PEER_MISSING, Alarm.PEER_DOUBLE, Alarm.PEER_DRAINING ->
-                new Finding(Layer.CLUSTER, Set.of(), words, alarm.remedy());
-            case Alarm.BRIDGE_REFUSED ->
-                new Finding(Layer.LOGIN, Set.of(ServerFunction.BRIDGES), words, alarm.remedy());
+                new Finding(Layer.CLUSTER, Set.of(), text, alarm.remedy());
+            case Alarm.BRIDGE_REFUSED -> new Finding(Layer.LOGIN, Set.of(ServerFunction.BRIDGES), text, alarm.remedy());
             case Alarm.CERTIFICATE_ENDING,
                     Alarm.CERTIFICATE_NAME_MISSING,
                     Alarm.CERTIFICATE_NOT_RENEWED,
-                    Alarm.CERTIFICATE_REFUSED -> new Finding(Layer.CERTIFICATE, Set.of(), words, alarm.remedy());
-            case Alarm.XMPP_DISABLED, Alarm.RELAY_STOPPED ->
-                new Finding(Layer.SERVICE, Set.of(), words, alarm.remedy());
+                    Alarm.CERTIFICATE_REFUSED -> new Finding(Layer.CERTIFICATE, Set.of(), text, alarm.remedy());
+            case Alarm.XMPP_DISABLED, Alarm.RELAY_STOPPED -> new Finding(Layer.SERVICE, Set.of(), text, alarm.remedy());
             case Alarm.DISK_FULL, Alarm.DESCRIPTORS_USED, Alarm.CLOCK_OFF, Alarm.BUDGET_EXHAUSTED, Alarm.TASK_FAILING ->
-                new Finding(Layer.MACHINE, Set.of(), words, alarm.remedy());
-            default -> new Finding(Layer.LOGIN, Set.of(), words, alarm.remedy());
+                new Finding(Layer.MACHINE, Set.of(), text, alarm.remedy());
+            default -> new Finding(Layer.LOGIN, Set.of(), text, alarm.remedy());
         };
     }
 

@@ -25,7 +25,7 @@ public final class BridgeAlarms implements AlarmTracker.Source {
     private final Directory directory;
     private final Supplier<List<RefusalSummary<LoginRefusalCause>>> refusals;
     private final Supplier<Instant> clock;
-    private final ResolvedRefusalTracker settled;
+    private final ResolvedRefusalTracker resolvedRefusals;
     private final UnknownBridgeAlarms unknownBridges = new UnknownBridgeAlarms();
 
     /**
@@ -37,14 +37,14 @@ public final class BridgeAlarms implements AlarmTracker.Source {
             Supplier<List<String>> domains,
             Directory directory,
             Supplier<List<RefusalSummary<LoginRefusalCause>>> refusals,
-            ResolvedRefusalTracker settled,
+            ResolvedRefusalTracker resolvedRefusals,
             Supplier<Instant> clock) {
         this.callBridges = callBridges;
         this.domains = domains;
         this.directory = directory;
         this.refusals = refusals;
         this.clock = clock;
-        this.settled = settled;
+        this.resolvedRefusals = resolvedRefusals;
     }
 
     @Override
@@ -67,14 +67,15 @@ public final class BridgeAlarms implements AlarmTracker.Source {
                     recent.stream()
                             .filter(line -> shown.equals(line.username())
                                     && !UnknownBridgeAlarms.isUnknownBridge(line)
-                                    && settled.isUnresolved(line.last(), bridge.name(), jid))
+                                    && resolvedRefusals.isUnresolved(line.last(), bridge.name(), jid))
                             .findFirst()
                             .ifPresent(line -> alarms.add(alarm(jid, line)));
                 }
             }
         }
         List<RefusalSummary<LoginRefusalCause>> unknown = recent.stream()
-                .filter(line -> !known.contains(String.valueOf(line.username())) && settled.isUnresolved(line.last()))
+                .filter(line ->
+                        !known.contains(String.valueOf(line.username())) && resolvedRefusals.isUnresolved(line.last()))
                 .toList();
         alarms.addAll(unknownBridges.alarms(unknown, since));
         return alarms;

@@ -11,17 +11,17 @@ import org.trestle.node.diagnostics.doctor.HostResources;
 /** Raises alarms when the host is running out of disk space or file descriptors. */
 public final class HostAlarms implements AlarmTracker.Source {
     private final String node;
-    private final Supplier<HostResources> machine;
+    private final Supplier<HostResources> hostResources;
 
     /** @param node the name of this node */
-    public HostAlarms(String node, Supplier<HostResources> machine) {
+    public HostAlarms(String node, Supplier<HostResources> hostResources) {
         this.node = node;
-        this.machine = machine;
+        this.hostResources = hostResources;
     }
 
     @Override
     public List<Alarm> now() {
-        HostResources now = machine.get();
+        HostResources now = hostResources.get();
         return Stream.of(alarm(Alarm.DISK_FULL, now.disk()), alarm(Alarm.DESCRIPTORS_USED, now.descriptors()))
                 .filter(Objects::nonNull)
                 .toList();

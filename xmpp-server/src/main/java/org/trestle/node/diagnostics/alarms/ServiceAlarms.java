@@ -34,13 +34,13 @@ public final class ServiceAlarms implements AlarmTracker.Source {
                     "XMPP is disabled on " + node,
                     "run \"xmpp enable\" on that node"));
         }
-        String why = relay.get();
-        if (why != null) {
+        String reason = relay.get();
+        if (reason != null) {
             alarms.add(new Alarm(
                     Alarm.RELAY_STOPPED,
                     node,
                     "serviceUnavailable",
-                    node + ": " + why,
+                    node + ": " + reason,
                     "fix the cause, then run \"turn restart\" on that node"));
         }
         return alarms;

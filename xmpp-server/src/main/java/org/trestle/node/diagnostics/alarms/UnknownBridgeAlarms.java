@@ -60,7 +60,7 @@ final class UnknownBridgeAlarms {
     }
 
     private long before(RefusalSummary<LoginRefusalCause> line, Instant since) {
-        return line.first().isAfter(since) ? 0 : before.computeIfAbsent(identity(line), back -> line.count() - 1);
+        return line.first().isAfter(since) ? 0 : before.computeIfAbsent(identity(line), key -> line.count() - 1);
     }
 
     private static String identity(RefusalSummary<LoginRefusalCause> line) {

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param change identifies the move on all nodes; it consists of the log indexes of the old and the new connection
  * @param to the new node, or null if no connection was left
- * @param away how long the call bridge had no connection
+ * @param outage how long the call bridge had no connection
  */
 record BridgeMove(
         String jid,
@@ -18,7 +18,7 @@ record BridgeMove(
         Instant at,
         String from,
         @Nullable String to,
-        @Nullable Duration away) implements JournalEntry {
+        @Nullable Duration outage) implements JournalEntry {
     static final String KIND = "bridge";
 
     @Override
@@ -38,7 +38,7 @@ record BridgeMove(
 
     @Override
     public List<String> row() {
-        return List.of(KIND, jid, change, at.toString(), from, JournalEntry.text(to), JournalEntry.text(away));
+        return List.of(KIND, jid, change, at.toString(), from, JournalEntry.text(to), JournalEntry.text(outage));
     }
 
     static BridgeMove of(List<String> row) {

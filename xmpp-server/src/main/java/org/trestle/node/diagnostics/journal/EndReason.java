@@ -31,8 +31,8 @@ enum EndReason {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }
 
-    static EndReason of(Election.StepDownReason parting) {
-        return switch (parting) {
+    static EndReason of(Election.StepDownReason stepDownReason) {
+        return switch (stepDownReason) {
             case HANDED_OVER -> HANDED_OVER;
             case STOOD_STILL -> STOOD_STILL;
         };

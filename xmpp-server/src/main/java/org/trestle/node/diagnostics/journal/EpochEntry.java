@@ -14,7 +14,7 @@ import org.trestle.cluster.api.NodeDownReason;
  * @param epoch the number of the epoch, which is the same on all nodes
  * @param from null if no remaining node observed its start
  * @param to null while the epoch continues
- * @param why null while the epoch continues
+ * @param reason null while the epoch continues
  */
 record EpochEntry(
         String node,
@@ -22,7 +22,7 @@ record EpochEntry(
         long epoch,
         @Nullable Instant from,
         @Nullable Instant to,
-        @Nullable NodeDownReason why)
+        @Nullable NodeDownReason reason)
         implements JournalEntry {
     static final String KIND = "run";
 
@@ -50,18 +50,18 @@ record EpochEntry(
                 .flatMap(run -> Stream.ofNullable(run.from))
                 .min(Instant::compareTo)
                 .orElse(null);
-        return new EpochEntry(node, name.isEmpty() ? other.name : name, epoch, first, end.to, end.why);
+        return new EpochEntry(node, name.isEmpty() ? other.name : name, epoch, first, end.to, end.reason);
     }
 
     private EpochEntry end(EpochEntry other) {
-        if (to == null || why == null || other.to == null || other.why == null) {
+        if (to == null || reason == null || other.to == null || other.reason == null) {
             return to == null ? other : this;
         }
         if (Duration.between(to, other.to).abs().compareTo(SAME_EVENT_WINDOW) > 0) {
             return to.isBefore(other.to) ? this : other;
         }
-        if (why != other.why) {
-            return why.compareTo(other.why) < 0 ? this : other;
+        if (reason != other.reason) {
+            return reason.compareTo(other.reason) < 0 ? this : other;
         }
         return to.isAfter(other.to)
                 ? this
@@ -77,7 +77,7 @@ record EpochEntry(
                 Long.toString(epoch),
                 JournalEntry.text(from),
                 JournalEntry.text(to),
-                why == null ? "" : EndReason.of(why).id());
+                reason == null ? "" : EndReason.of(reason).id());
     }
 
     static EpochEntry of(List<String> row) {

@@ -27,7 +27,7 @@ final class JournalRecorder implements ClusterListener, Directory.Listener {
     private final Consumer<JournalEntry> journal;
     private final Map<String, BridgeLocation> locations = new ConcurrentHashMap<>();
     private volatile @Nullable EpochEntry own;
-    private volatile boolean begun;
+    private volatile boolean started;
 
     /**
      * The node that has, or last had, a call bridge's active connection.
@@ -48,7 +48,7 @@ final class JournalRecorder implements ClusterListener, Directory.Listener {
     @Override
     public void elected(Election election) {
         NodeId before = election.before();
-        Election.StepDownReason parting = election.stepDownReason();
+        Election.StepDownReason stepDownReason = election.stepDownReason();
         journal.accept(new TermEntry(
                 election.term(),
                 election.leader().value(),
@@ -56,7 +56,7 @@ final class JournalRecorder implements ClusterListener, Directory.Listener {
                 election.at(),
                 before == null ? null : names.apply(before),
                 election.gap(),
-                parting == null ? null : EndReason.of(parting)));
+                stepDownReason == null ? null : EndReason.of(stepDownReason)));
     }
 
     @Override
@@ -67,7 +67,7 @@ final class JournalRecorder implements ClusterListener, Directory.Listener {
             // entry later.
             own = run;
         }
-        if (begun && cluster.serving()) {
+        if (started && cluster.serving()) {
             journal.accept(run);
         }
     }
@@ -76,7 +76,7 @@ final class JournalRecorder implements ClusterListener, Directory.Listener {
      * Starts recording. Listener calls before this one only describe the initial state, and are not recorded as events.
      */
     void begin() {
-        begun = true;
+        started = true;
     }
 
     void serving(boolean now) {
@@ -96,10 +96,10 @@ final class JournalRecorder implements ClusterListener, Directory.Listener {
     }
 
     @Override
-    public void nodeDown(NodeId node, String name, long epoch, NodeDownReason why, Duration ago) {
+    public void nodeDown(NodeId node, String name, long epoch, NodeDownReason reason, Duration ago) {
         if (cluster.serving() || node.equals(cluster.self())) {
             journal.accept(
-                    new EpochEntry(node.value(), name, epoch, null, timers.now().minus(ago), why));
+                    new EpochEntry(node.value(), name, epoch, null, timers.now().minus(ago), reason));
         }
     }
 

@@ -17,25 +17,26 @@ import org.trestle.turn.journal.TerminalEscaper;
 final class JournalReport {
     private static final Fields<Event> EVENT = Fields.<Event>of()
             .with("at", Schema.TEXT, Event::at)
-            .with("what", Schema.TEXT, Event::what)
+            .with("what", Schema.TEXT, Event::type)
             .with("about", Schema.TEXT, Event::about)
-            .optional("why", Schema.TEXT, event -> word(event.why()))
+            .optional("why", Schema.TEXT, event -> word(event.reason()))
             .optional("from", Schema.TEXT, Event::from)
             .optional("to", Schema.TEXT, Event::to)
-            .optional("awayMillis", Schema.NUMBER, event -> millis(event.away()))
-            .with("words", Schema.TEXT, JournalReport::words);
+            .optional("awayMillis", Schema.NUMBER, event -> millis(event.outage()))
+            .with("words", Schema.TEXT, JournalReport::describe);
 
     private static final Fields<TermSummary> TERM = Fields.<TermSummary>of()
-            .with("term", Schema.NUMBER, chapter -> chapter.term().term())
-            .with("leader", Schema.TEXT, chapter -> chapter.term().name())
-            .with("from", Schema.TEXT, chapter -> chapter.term().at())
+            .with("term", Schema.NUMBER, summary -> summary.term().term())
+            .with("leader", Schema.TEXT, summary -> summary.term().name())
+            .with("from", Schema.TEXT, summary -> summary.term().at())
             .optional("to", Schema.TEXT, TermSummary::to)
-            .optional("ended", Schema.TEXT, chapter -> word(chapter.why()))
+            .optional("ended", Schema.TEXT, summary -> word(summary.reason()))
             .optional(
                     "endedWords",
                     Schema.TEXT,
-                    chapter -> chapter.why() == null ? null : chapter.why().description())
-            .optional("leaderlessMillis", Schema.NUMBER, chapter -> millis(chapter.gap()))
+                    summary ->
+                            summary.reason() == null ? null : summary.reason().description())
+            .optional("leaderlessMillis", Schema.NUMBER, summary -> millis(summary.gap()))
             .with("events", Schema.list(EVENT), TermSummary::events);
 
     /**
@@ -75,8 +76,8 @@ final class JournalReport {
                 + (silence == null ? "" : ", which had been silent for " + silence.toMillis() + " ms");
     }
 
-    private static @Nullable String word(@Nullable EndReason why) {
-        return why == null ? null : why.id();
+    private static @Nullable String word(@Nullable EndReason reason) {
+        return reason == null ? null : reason.id();
     }
 
     private static @Nullable Long millis(@Nullable Duration time) {
@@ -87,44 +88,44 @@ final class JournalReport {
         return at.truncatedTo(ChronoUnit.SECONDS);
     }
 
-    private static String text(History story) {
+    private static String text(History history) {
         StringBuilder text = new StringBuilder();
-        if (!story.leads()) {
+        if (!history.leads()) {
             text.append("this node knows of no current leader\n");
         }
-        for (TermSummary chapter : story.chapters()) {
-            boolean leads = story.leads() && chapter.equals(story.chapters().get(0)) && chapter.to() == null;
-            text.append(leads ? leads(chapter) : led(chapter)).append('\n');
-            chapter.events()
+        for (TermSummary summary : history.chapters()) {
+            boolean leads = history.leads() && summary.equals(history.chapters().get(0)) && summary.to() == null;
+            text.append(leads ? leads(summary) : formatPastTerm(summary)).append('\n');
+            summary.events()
                     .forEach(event -> text.append("  ")
                             .append(second(event.at()))
                             .append("  ")
-                            .append(TerminalEscaper.of(words(event)))
+                            .append(TerminalEscaper.of(describe(event)))
                             .append('\n'));
         }
-        if (story.chapters().isEmpty()) {
+        if (history.chapters().isEmpty()) {
             text.append("no leader is recorded for that period\n");
         }
-        if (!story.silent().isEmpty()) {
+        if (!history.silent().isEmpty()) {
             text.append("Events known only to these nodes are missing, because they did not respond: ")
-                    .append(story.silent().stream().map(TerminalEscaper::of).collect(Collectors.joining(", ")))
+                    .append(history.silent().stream().map(TerminalEscaper::of).collect(Collectors.joining(", ")))
                     .append('\n');
         }
         return text.toString();
     }
 
-    private static String leads(TermSummary chapter) {
-        return "term " + chapter.term().term() + "  " + chapter.term().name() + " has led since "
-                + second(chapter.term().at());
+    private static String leads(TermSummary summary) {
+        return "term " + summary.term().term() + "  " + summary.term().name() + " has led since "
+                + second(summary.term().at());
     }
 
-    private static String led(TermSummary chapter) {
-        Instant to = chapter.to();
-        Duration gap = chapter.gap();
-        return "term " + chapter.term().term() + "  " + chapter.term().name() + " led from "
-                + second(chapter.term().at())
+    private static String formatPastTerm(TermSummary summary) {
+        Instant to = summary.to();
+        Duration gap = summary.gap();
+        return "term " + summary.term().term() + "  " + summary.term().name() + " led from "
+                + second(summary.term().at())
                 + (to == null ? "" : " to " + second(to))
-                + (chapter.why() == null ? "" : "; it " + chapter.why().description())
+                + (summary.reason() == null ? "" : "; it " + summary.reason().description())
                 + (gap == null ? "" : "; there was no leader for " + brief(gap));
     }
 
@@ -132,12 +133,12 @@ final class JournalReport {
         return time.toMillis() < 1000 ? time.toMillis() + " ms" : DurationText.format(time);
     }
 
-    private static String words(Event event) {
-        Duration away = event.away();
-        return switch (event.what()) {
+    private static String describe(Event event) {
+        Duration away = event.outage();
+        return switch (event.type()) {
             case "node-lost" ->
                 event.about() + " "
-                        + (event.why() == null ? "was lost" : event.why().description());
+                        + (event.reason() == null ? "was lost" : event.reason().description());
             case "node-back" -> event.about() + " is back" + (away == null ? "" : " after " + brief(away));
             case "node-new" -> event.about() + " started serving";
             case "bridge-lost" ->

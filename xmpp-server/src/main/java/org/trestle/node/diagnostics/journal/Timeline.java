@@ -26,33 +26,33 @@ final class Timeline {
      * One term with its events.
      *
      * @param to when its leader was last known to lead; null for the current term
-     * @param why null for the current term, or if the reason is unknown
+     * @param reason null for the current term, or if the reason is unknown
      * @param gap how long there was no leader afterwards; null for the current term, or if it is unknown
      */
     record TermSummary(
             TermEntry term,
             @Nullable Instant to,
-            @Nullable EndReason why,
+            @Nullable EndReason reason,
             @Nullable Duration gap,
             List<Event> events) {}
 
     /**
      * An event other than an election.
      *
-     * @param what {@code node-lost}, {@code node-back}, {@code node-new}, {@code bridge-moved} or {@code bridge-lost}
+     * @param type {@code node-lost}, {@code node-back}, {@code node-new}, {@code bridge-moved} or {@code bridge-lost}
      * @param about the name of a node, or the JID of a call bridge
      * @param from the node to which a call bridge was connected
      * @param to the node to which it is connected now
-     * @param away how long the call bridge or the node was absent
+     * @param outage how long the call bridge or the node was absent
      */
     record Event(
             Instant at,
-            String what,
+            String type,
             String about,
-            @Nullable EndReason why,
+            @Nullable EndReason reason,
             @Nullable String from,
             @Nullable String to,
-            @Nullable Duration away) {}
+            @Nullable Duration outage) {}
 
     /** @param entries ordered from oldest to newest */
     Timeline(List<JournalEntry> entries) {
@@ -78,7 +78,7 @@ final class Timeline {
                     && (before.to() == null || before.to().isAfter(from));
             if (before != null && continued) {
                 mergeEpochs.remove(before);
-                run = new EpochEntry(run.node(), run.name(), run.epoch(), before.from(), run.to(), run.why());
+                run = new EpochEntry(run.node(), run.name(), run.epoch(), before.from(), run.to(), run.reason());
             }
             last.put(run.node(), run);
             mergeEpochs.add(run);
@@ -124,8 +124,8 @@ final class Timeline {
         if (gap == null && to != null) {
             gap = Duration.between(to, next.at());
         }
-        EndReason why = run != null && run.why() != null
-                ? EndReason.of(run.why())
+        EndReason reason = run != null && run.reason() != null
+                ? EndReason.of(run.reason())
                 : next.stepDownReason() != null ? next.stepDownReason() : next.gap() == null ? null : EndReason.LATE;
         // The loss of the leader's node is reported with the term, not as a separate event.
         String name = term.name();
@@ -133,7 +133,7 @@ final class Timeline {
         return new TermSummary(
                 term,
                 to,
-                why,
+                reason,
                 gap,
                 events.stream()
                         .filter(event ->
@@ -183,8 +183,8 @@ final class Timeline {
                         null,
                         gone == null || gone.isAfter(from) ? null : Duration.between(gone, from)));
             }
-            if (to != null && run.why() != null) {
-                events.add(new Event(to, "node-lost", run.name(), EndReason.of(run.why()), null, null, null));
+            if (to != null && run.reason() != null) {
+                events.add(new Event(to, "node-lost", run.name(), EndReason.of(run.reason()), null, null, null));
             }
         }
         for (BridgeMove move : moves) {
@@ -196,7 +196,7 @@ final class Timeline {
                         null,
                         move.from(),
                         move.to(),
-                        move.away()));
+                        move.outage()));
             }
         }
         events.sort(Comparator.comparing(Event::at));

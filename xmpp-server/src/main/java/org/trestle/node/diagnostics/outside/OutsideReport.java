@@ -39,11 +39,11 @@ public record OutsideReport(String from, Instant finished, Duration duration, Li
         List<List<String>> rows = new ArrayList<>();
         rows.add(List.of(from, Long.toString(finished.toEpochMilli()), Long.toString(duration.toMillis())));
         checks.forEach(check -> rows.add(check.row()));
-        return CompactText.encode(PREFIX, rows);
+        return CopyableTextCodec.encode(PREFIX, rows);
     }
 
     public static OutsideReport decode(String text) throws ConsoleException {
-        return CompactText.decode(
+        return CopyableTextCodec.decode(
                 PREFIX,
                 text,
                 "probe report",

@@ -81,11 +81,11 @@ public record ProbeTicket(
                 relay.range(),
                 relay.login() == null ? "" : relay.login().username(),
                 relay.login() == null ? "" : relay.login().password())));
-        return CompactText.encode(PREFIX, rows);
+        return CopyableTextCodec.encode(PREFIX, rows);
     }
 
     public static ProbeTicket decode(String text) throws ConsoleException {
-        return CompactText.decode(PREFIX, text, "probe ticket", ProbeTicket::of);
+        return CopyableTextCodec.decode(PREFIX, text, "probe ticket", ProbeTicket::of);
     }
 
     private static ProbeTicket of(List<List<String>> rows) {

@@ -42,7 +42,7 @@ public final class EvidenceStore {
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(4);
     private static final int MAX_TOKENS = 32;
 
-    private final Parts parts;
+    private final Dependencies parts;
     private final ClusterQuery query;
     private final Map<ReceivedReport.Reporter, StoredReport> reports = new ConcurrentHashMap<>();
 
@@ -64,7 +64,7 @@ public final class EvidenceStore {
      * @param joinNames supplies the names, with optional ports, at which guests open the join page
      * @param nanos a monotonic clock
      */
-    public record Parts(
+    public record Dependencies(
             Cluster cluster,
             NodeConfig node,
             @Nullable String publicName,
@@ -77,7 +77,7 @@ public final class EvidenceStore {
             LongSupplier nanos,
             Supplier<Instant> clock) {}
 
-    public EvidenceStore(Parts parts) {
+    public EvidenceStore(Dependencies parts) {
         this.parts = parts;
         this.query = new ClusterQuery(parts.cluster());
         query.register(EVIDENCE, () -> local().rows());
@@ -87,7 +87,7 @@ public final class EvidenceStore {
         });
     }
 
-    Parts parts() {
+    Dependencies parts() {
         return parts;
     }
 

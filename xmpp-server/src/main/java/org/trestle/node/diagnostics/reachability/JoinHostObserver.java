@@ -15,13 +15,13 @@ import org.trestle.node.diagnostics.outside.JoinNameCheck;
  * replaced it with an internal one. Other paths are ignored, because scanners send arbitrary names. Thread-safe.
  */
 public final class JoinHostObserver {
-    private final EvidenceStore.Parts parts;
+    private final EvidenceStore.Dependencies parts;
 
     public JoinHostObserver(EvidenceStore store) {
         this.parts = store.parts();
     }
 
-    static Set<String> publishedNames(EvidenceStore.Parts parts) {
+    static Set<String> publishedNames(EvidenceStore.Dependencies parts) {
         Set<String> names = new LinkedHashSet<>();
         parts.joinNames().get().forEach(name -> names.add(JoinNameCheck.host(name)));
         if (parts.publicName() != null) {

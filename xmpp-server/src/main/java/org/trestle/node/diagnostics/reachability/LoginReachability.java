@@ -23,12 +23,12 @@ final class LoginReachability {
 
     /** @param isPublic whether the site has a public address or name, so that logins from inside are not enough */
     static List<Finding> findings(List<NodeEvidence> nodes, boolean isPublic, Duration lifetime) {
-        ReportedChecks reported = ReportedChecks.of(nodes);
-        Sighting outsideLogin = latest(nodes, Sighting.Kind.OUTSIDE_LOGIN);
-        List<ReportedChecks.Reported> ports = reported.about(Subject.CLIENT_PORT);
+        LatestReportChecks reported = LatestReportChecks.of(nodes);
+        TrafficObservation outsideLogin = latest(nodes, TrafficObservation.Kind.OUTSIDE_LOGIN);
+        List<LatestReportChecks.Reported> ports = reported.about(Subject.CLIENT_PORT);
         boolean isAnyPortOpen = ports.stream().anyMatch(each -> each.check().outcome() == CheckOutcome.VERIFIED);
         List<Finding> found = new ArrayList<>();
-        for (ReportedChecks.Reported each : reported.all()) {
+        for (LatestReportChecks.Reported each : reported.all()) {
             boolean hasNewerLogin = outsideLogin != null
                     && outsideLogin.age().compareTo(each.report().age()) < 0;
             // Clients fail over, so one wrong record or closed port is an outage only if no other one works.
@@ -42,7 +42,8 @@ final class LoginReachability {
             }
         }
         found.addAll(certificates(reported.about(Subject.CERTIFICATE)));
-        Sighting login = outsideLogin != null || isPublic ? outsideLogin : latest(nodes, Sighting.Kind.INSIDE_LOGIN);
+        TrafficObservation login =
+                outsideLogin != null || isPublic ? outsideLogin : latest(nodes, TrafficObservation.Kind.INSIDE_LOGIN);
         if (login != null) {
             found.add(Finding.verified(Layer.LOGIN, LOGINS, "a user logged in " + login.origin()));
         } else if (!isAnyPortOpen) {
@@ -57,7 +58,7 @@ final class LoginReachability {
         }
         for (NodeEvidence node : nodes) {
             node.traffic().stream()
-                    .filter(sighting -> sighting.kind() == Sighting.Kind.CONNECTION)
+                    .filter(sighting -> sighting.kind() == TrafficObservation.Kind.CONNECTION)
                     .forEach(sighting -> found.add(Finding.verified(
                             Layer.NETWORK,
                             Set.of(),
@@ -71,8 +72,8 @@ final class LoginReachability {
      * Returns one finding for each distinct certificate result. One certificate is served on many ports, so each
      * finding describes the first port and counts the others.
      */
-    private static List<Finding> certificates(List<ReportedChecks.Reported> checks) {
-        Map<String, List<ReportedChecks.Reported>> byProblem = new LinkedHashMap<>();
+    private static List<Finding> certificates(List<LatestReportChecks.Reported> checks) {
+        Map<String, List<LatestReportChecks.Reported>> byProblem = new LinkedHashMap<>();
         checks.forEach(each -> byProblem
                 .computeIfAbsent(
                         each.check().description().replaceFirst(".*? port \\d+ ", ""), first -> new ArrayList<>())
@@ -92,7 +93,8 @@ final class LoginReachability {
                 .toList();
     }
 
-    private static Finding finding(ReportedChecks.Reported each, Layer layer, boolean isOutage, boolean provesLogins) {
+    private static Finding finding(
+            LatestReportChecks.Reported each, Layer layer, boolean isOutage, boolean provesLogins) {
         return switch (each.check().outcome()) {
             case VERIFIED -> Finding.verified(layer, provesLogins ? LOGINS : Set.of(), each.description());
             case NOT_VERIFIED ->
@@ -110,10 +112,10 @@ final class LoginReachability {
         };
     }
 
-    private static @Nullable Sighting latest(List<NodeEvidence> nodes, Sighting.Kind kind) {
+    private static @Nullable TrafficObservation latest(List<NodeEvidence> nodes, TrafficObservation.Kind kind) {
         return nodes.stream()
                 .flatMap(node -> node.latest(kind, 0).stream())
-                .min(Comparator.comparing(Sighting::age))
+                .min(Comparator.comparing(TrafficObservation::age))
                 .orElse(null);
     }
 }

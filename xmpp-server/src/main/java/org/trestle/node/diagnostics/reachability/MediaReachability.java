@@ -36,13 +36,13 @@ final class MediaReachability {
     private static final Duration REPORT_DELAY = Duration.ofSeconds(1);
 
     private final List<NodeEvidence> nodes;
-    private final ReportedChecks reported;
+    private final LatestReportChecks reported;
     private final List<Finding> found = new ArrayList<>();
     private final Map<String, List<String>> untested = new LinkedHashMap<>();
 
     private MediaReachability(List<NodeEvidence> nodes) {
         this.nodes = nodes;
-        this.reported = ReportedChecks.of(nodes);
+        this.reported = LatestReportChecks.of(nodes);
     }
 
     /**
@@ -75,7 +75,7 @@ final class MediaReachability {
     static List<Finding> ofEdges(List<NodeEvidence> nodes, Set<String> hosts) {
         List<Finding> found = new ArrayList<>();
         for (Subject subject : List.of(Subject.TURN_UDP, Subject.RELAY_RANGE, Subject.TURN_TCP)) {
-            for (ReportedChecks.Reported each : ReportedChecks.of(nodes).about(subject)) {
+            for (LatestReportChecks.Reported each : LatestReportChecks.of(nodes).about(subject)) {
                 OutsideCheck check = each.check();
                 if (hosts.contains(check.host())) {
                     boolean isOutage = check.outcome() == CheckOutcome.FAILED && subject != Subject.TURN_TCP;
@@ -106,9 +106,9 @@ final class MediaReachability {
         Optional<String> outsideUser = Stream.concat(
                         nodes.stream()
                                 .flatMap(node -> node.traffic().stream())
-                                .filter(sighting -> sighting.kind() == Sighting.Kind.OUTSIDE_LOGIN
-                                        || sighting.kind() == Sighting.Kind.TURN_UDP
-                                        || sighting.kind() == Sighting.Kind.TURN_TCP)
+                                .filter(sighting -> sighting.kind() == TrafficObservation.Kind.OUTSIDE_LOGIN
+                                        || sighting.kind() == TrafficObservation.Kind.TURN_UDP
+                                        || sighting.kind() == TrafficObservation.Kind.TURN_TCP)
                                 .map(sighting -> "a client connected " + sighting.origin()),
                         reported.all().stream().map(each -> each.report().origin()))
                 .findFirst();
@@ -121,12 +121,13 @@ final class MediaReachability {
     private void relay(KnownRelay known) {
         RelayAnnouncement relay = known.relay();
         List<String> missing = new ArrayList<>();
-        if (!port(known, Subject.TURN_UDP, Sighting.Kind.TURN_UDP, relay.port(), "UDP port " + relay.port())) {
+        if (!port(
+                known, Subject.TURN_UDP, TrafficObservation.Kind.TURN_UDP, relay.port(), "UDP port " + relay.port())) {
             missing.add("UDP port " + relay.port());
         }
         String range = "the relay ports " + relay.relayPorts().first() + "-"
                 + relay.relayPorts().last();
-        if (!port(known, Subject.RELAY_RANGE, Sighting.Kind.RELAY_RANGE, 0, range)) {
+        if (!port(known, Subject.RELAY_RANGE, TrafficObservation.Kind.RELAY_RANGE, 0, range)) {
             missing.add(range);
         }
         if (!missing.isEmpty()) {
@@ -136,11 +137,12 @@ final class MediaReachability {
         // TCP and TLS are only fallbacks, so missing evidence for them leaves nothing in doubt.
         IntStream.of(relay.port(), relay.tlsPort(), relay.sharedPort())
                 .filter(port -> port != 0)
-                .forEach(port -> port(known, Subject.TURN_TCP, Sighting.Kind.TURN_TCP, port, "TCP port " + port));
+                .forEach(port ->
+                        port(known, Subject.TURN_TCP, TrafficObservation.Kind.TURN_TCP, port, "TCP port " + port));
     }
 
     /** Adds the finding for one port, and returns false if there is no evidence about it. */
-    private boolean port(KnownRelay known, Subject subject, Sighting.Kind kind, int port, String name) {
+    private boolean port(KnownRelay known, Subject subject, TrafficObservation.Kind kind, int port, String name) {
         String host = known.relay().host();
         Set<ServerFunction> functions = subject == Subject.TURN_TCP ? Set.of() : MEDIA;
         List<NodeEvidence> owners = nodes.stream()
@@ -148,12 +150,13 @@ final class MediaReachability {
                         .identity()
                         .equals(EvidenceStore.identity(known.relay().node())))
                 .toList();
-        Sighting traffic = owners.stream()
+        TrafficObservation traffic = owners.stream()
                 .flatMap(node -> node.latest(kind, port).stream())
                 .filter(sighting -> isCurrentAddress(sighting.detail(), host))
                 .findFirst()
                 .orElse(null);
-        ReportedChecks.Reported tested = reported.newest(subject, host, port).orElse(null);
+        LatestReportChecks.Reported tested =
+                reported.newest(subject, host, port).orElse(null);
         if (tested != null && tested.check().outcome() == CheckOutcome.FAILED) {
             boolean hasNewerTraffic =
                     traffic != null && traffic.age().compareTo(tested.report().age()) < 0;
@@ -193,7 +196,7 @@ final class MediaReachability {
 
     /** Distinguishes a request that never arrived from a response that was lost. */
     private static Finding failure(
-            ReportedChecks.Reported tested, List<NodeEvidence> owners, Set<ServerFunction> functions) {
+            LatestReportChecks.Reported tested, List<NodeEvidence> owners, Set<ServerFunction> functions) {
         OutsideCheck check = tested.check();
         ReceivedReport report = tested.report();
         if (check.subject() != Subject.TURN_UDP
@@ -203,7 +206,7 @@ final class MediaReachability {
         }
         Duration sinceStart = report.age().plus(report.report().duration()).plus(REPORT_DELAY);
         boolean hasArrived = owners.get(0).traffic().stream()
-                .anyMatch(sighting -> sighting.kind() == Sighting.Kind.UNFINISHED_REQUEST
+                .anyMatch(sighting -> sighting.kind() == TrafficObservation.Kind.UNFINISHED_REQUEST
                         && sighting.source().equals(report.report().from())
                         && sighting.age().compareTo(sinceStart) < 0);
         return new Finding(

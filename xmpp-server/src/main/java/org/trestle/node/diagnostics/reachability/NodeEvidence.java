@@ -18,15 +18,15 @@ record NodeEvidence(
         String name,
         ProbeTicket.NodeEndpoints endpoints,
         String relayHost,
-        List<Sighting> traffic,
+        List<TrafficObservation> traffic,
         List<ReceivedReport> reports) {
     private static final String REPORT = "report";
 
     /** Returns the latest traffic of this kind at this port. */
-    Optional<Sighting> latest(Sighting.Kind kind, int port) {
+    Optional<TrafficObservation> latest(TrafficObservation.Kind kind, int port) {
         return traffic.stream()
                 .filter(sighting -> sighting.kind() == kind && sighting.port() == port)
-                .min(Comparator.comparing(Sighting::age));
+                .min(Comparator.comparing(TrafficObservation::age));
     }
 
     List<List<String>> rows() {
@@ -49,10 +49,10 @@ record NodeEvidence(
 
     static NodeEvidence of(String name, List<List<String>> rows) throws ConsoleException {
         List<String> first = rows.get(0);
-        List<Sighting> traffic = new ArrayList<>();
+        List<TrafficObservation> traffic = new ArrayList<>();
         List<ReceivedReport> reports = new ArrayList<>();
         for (List<String> row : rows.subList(2, rows.size())) {
-            Sighting.of(row).ifPresent(traffic::add);
+            TrafficObservation.of(row).ifPresent(traffic::add);
             for (ReceivedReport.Reporter reporter : ReceivedReport.Reporter.values()) {
                 if (row.get(0).equals(REPORT) && row.get(1).equals(reporter.name())) {
                     reports.add(new ReceivedReport(

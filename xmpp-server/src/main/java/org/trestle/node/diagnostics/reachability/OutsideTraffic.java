@@ -41,7 +41,7 @@ public final class OutsideTraffic implements RelayEventListener {
     private volatile Supplier<Set<InetAddress>> clusterAddresses = Set::of;
     private volatile String relayAddress = "";
 
-    private record Key(Sighting.Kind kind, int port) {}
+    private record Key(TrafficObservation.Kind kind, int port) {}
 
     private record Entry(InetAddress source, String detail, long nanos) {}
 
@@ -65,7 +65,7 @@ public final class OutsideTraffic implements RelayEventListener {
     /** Records a TCP connection to one of this node's listening ports. */
     public void connected(InetAddress client, int port) {
         if (isOutside(client)) {
-            record(Sighting.Kind.CONNECTION, port, client, "");
+            record(TrafficObservation.Kind.CONNECTION, port, client, "");
         }
     }
 
@@ -86,7 +86,13 @@ public final class OutsideTraffic implements RelayEventListener {
             public void admitted(InetSocketAddress peer, String address, boolean secured) {
                 InetAddress client = peer.getAddress();
                 if (client != null) {
-                    record(isOutside(client) ? Sighting.Kind.OUTSIDE_LOGIN : Sighting.Kind.INSIDE_LOGIN, 0, client, "");
+                    record(
+                            isOutside(client)
+                                    ? TrafficObservation.Kind.OUTSIDE_LOGIN
+                                    : TrafficObservation.Kind.INSIDE_LOGIN,
+                            0,
+                            client,
+                            "");
                 }
                 next.admitted(peer, address, secured);
             }
@@ -94,16 +100,20 @@ public final class OutsideTraffic implements RelayEventListener {
     }
 
     void unpublishedHost(InetAddress client, String host) {
-        record(Sighting.Kind.JOIN_HOST, 0, client, host.substring(0, Math.min(host.length(), MAX_HOST_LENGTH)));
+        record(
+                TrafficObservation.Kind.JOIN_HOST,
+                0,
+                client,
+                host.substring(0, Math.min(host.length(), MAX_HOST_LENGTH)));
     }
 
     /**
      * Records that a client requested the join page under a published name. This clears the
-     * {@link Sighting.Kind#JOIN_HOST} entry if the same client caused it.
+     * {@link TrafficObservation.Kind#JOIN_HOST} entry if the same client caused it.
      */
     void publishedHost(InetAddress client) {
         latest.computeIfPresent(
-                new Key(Sighting.Kind.JOIN_HOST, 0),
+                new Key(TrafficObservation.Kind.JOIN_HOST, 0),
                 (key, entry) -> entry.source().equals(client) ? null : entry);
     }
 
@@ -118,7 +128,9 @@ public final class OutsideTraffic implements RelayEventListener {
             challenges.set(slot(client), null);
         }
         if (isOutside(source) && client.transport() != Transport.DTLS) {
-            Sighting.Kind kind = client.transport() == Transport.UDP ? Sighting.Kind.TURN_UDP : Sighting.Kind.TURN_TCP;
+            TrafficObservation.Kind kind = client.transport() == Transport.UDP
+                    ? TrafficObservation.Kind.TURN_UDP
+                    : TrafficObservation.Kind.TURN_TCP;
             record(kind, client.server().port(), source, relayAddress);
         }
     }
@@ -126,7 +138,7 @@ public final class OutsideTraffic implements RelayEventListener {
     @Override
     public void receivedFromPeer(InetAddress peer) {
         if (isOutside(peer)) {
-            record(Sighting.Kind.RELAY_RANGE, 0, peer, relayAddress);
+            record(TrafficObservation.Kind.RELAY_RANGE, 0, peer, relayAddress);
         }
     }
 
@@ -145,15 +157,15 @@ public final class OutsideTraffic implements RelayEventListener {
                 Long.hashCode(client.client().high() ^ client.client().low()), REQUEST_SLOTS);
     }
 
-    private void record(Sighting.Kind kind, int port, InetAddress source, String detail) {
+    private void record(TrafficObservation.Kind kind, int port, InetAddress source, String detail) {
         latest.put(new Key(kind, port), new Entry(source, detail, nanos.getAsLong()));
     }
 
     /** Returns the traffic that is recent enough to count as evidence. */
-    List<Sighting> recent() {
+    List<TrafficObservation> recent() {
         long now = nanos.getAsLong();
-        List<Sighting> all = new ArrayList<>();
-        latest.forEach((key, entry) -> all.add(new Sighting(
+        List<TrafficObservation> all = new ArrayList<>();
+        latest.forEach((key, entry) -> all.add(new TrafficObservation(
                 key.kind(),
                 key.port(),
                 NetUtil.toAddressString(entry.source()),
@@ -162,8 +174,8 @@ public final class OutsideTraffic implements RelayEventListener {
         for (int i = 0; i < REQUEST_SLOTS; i++) {
             Challenge challenge = challenges.get(i);
             if (challenge != null) {
-                all.add(new Sighting(
-                        Sighting.Kind.UNFINISHED_REQUEST,
+                all.add(new TrafficObservation(
+                        TrafficObservation.Kind.UNFINISHED_REQUEST,
                         challenge.client().server().port(),
                         NetUtil.toAddressString(challenge.client().client().ip()),
                         "",

@@ -36,13 +36,13 @@ public final class PublishedNameChecks implements Capability {
     private static final Duration TIMEOUT = Duration.ofSeconds(4);
     private static final int MAX_ADDRESSES = 4;
 
-    private final EvidenceStore.Parts parts;
+    private final EvidenceStore.Dependencies parts;
     private final DnsResolver resolver;
     private final Executor threads;
     private final CertificateTrust trust = new CertificateTrust(List.of());
 
     /** @param threads runs blocking work */
-    public PublishedNameChecks(EvidenceStore.Parts parts, DnsResolver resolver, Executor threads) {
+    public PublishedNameChecks(EvidenceStore.Dependencies parts, DnsResolver resolver, Executor threads) {
         this.parts = parts;
         this.resolver = resolver;
         this.threads = threads;

@@ -57,7 +57,7 @@ public final class ReachabilityCommands implements Capability {
             .withText(findings -> findings.stream().map(Finding::text).collect(Collectors.joining()));
 
     private final EvidenceStore store;
-    private final EvidenceStore.Parts parts;
+    private final EvidenceStore.Dependencies parts;
     private final Dependencies dependencies;
 
     /**
@@ -129,7 +129,7 @@ public final class ReachabilityCommands implements Capability {
         found.addAll(MediaReachability.findings(
                 evidence.nodes(), relays, dependencies.hasExternalRelays().getAsBoolean(), parts.config()));
         evidence.nodes()
-                .forEach(node -> node.latest(Sighting.Kind.JOIN_HOST, 0)
+                .forEach(node -> node.latest(TrafficObservation.Kind.JOIN_HOST, 0)
                         .filter(sighting -> sighting.age().compareTo(HOST_WARNING_LIFETIME) < 0)
                         .ifPresent(sighting -> found.add(unpublishedHost(node, sighting))));
         found.addAll(MediaReachability.ofEdges(
@@ -143,7 +143,7 @@ public final class ReachabilityCommands implements Capability {
         return found;
     }
 
-    private Finding unpublishedHost(NodeEvidence node, Sighting sighting) {
+    private Finding unpublishedHost(NodeEvidence node, TrafficObservation sighting) {
         return new Finding(
                 Layer.NAMES,
                 Set.of(),

@@ -23,7 +23,7 @@ import org.trestle.node.settings.NodeState;
 public final class NodeInfoCollector {
     private static final String VERSION = NodeInfoCollector.class.getPackage().getImplementationVersion();
 
-    private final Parts parts;
+    private final Dependencies dependencies;
 
     /**
      * The sources of the information.
@@ -31,43 +31,43 @@ public final class NodeInfoCollector {
      * @param options the options that differ from their defaults, without secrets
      * @param shown the certificates presented to clients, by service
      */
-    public record Parts(
+    public record Dependencies(
             Map<String, String> options,
             Supplier<NodeState> state,
             Supplier<Map<String, ServerIdentity>> shown,
-            Supplier<HostResources> machine,
+            Supplier<HostResources> hostResources,
             InstantSource clock) {}
 
-    public NodeInfoCollector(Parts parts) {
-        this.parts = parts;
+    public NodeInfoCollector(Dependencies dependencies) {
+        this.dependencies = dependencies;
     }
 
     /** Returns the content of each file by its name. */
     Map<String, String> collect() {
         Map<String, String> texts = new LinkedHashMap<>();
-        texts.put("machine.txt", machine());
+        texts.put("machine.txt", hostResources());
         texts.put(
                 "options.txt",
-                parts.options().isEmpty()
+                dependencies.options().isEmpty()
                         ? "all options have their defaults\n"
-                        : parts.options().entrySet().stream()
+                        : dependencies.options().entrySet().stream()
                                 .map(option -> option.getKey() + " = " + option.getValue() + "\n")
                                 .collect(Collectors.joining()));
-        texts.put("node.state", parts.state().get().text());
+        texts.put("node.state", dependencies.state().get().text());
         texts.put(
                 "certificates.txt",
-                parts.shown().get().entrySet().stream()
+                dependencies.shown().get().entrySet().stream()
                         .map(shown -> certificates(shown.getKey(), shown.getValue()))
                         .collect(Collectors.joining("\n")));
         return texts;
     }
 
-    private String machine() {
+    private String hostResources() {
         RuntimeMXBean java = ManagementFactory.getRuntimeMXBean();
         Runtime process = Runtime.getRuntime();
-        HostResources machine = parts.machine().get();
+        HostResources hostResources = dependencies.hostResources().get();
         Map<String, Object> facts = new LinkedHashMap<>();
-        facts.put("Time", parts.clock().instant().truncatedTo(ChronoUnit.SECONDS));
+        facts.put("Time", dependencies.clock().instant().truncatedTo(ChronoUnit.SECONDS));
         facts.put("Started", Instant.ofEpochMilli(java.getStartTime()).truncatedTo(ChronoUnit.SECONDS));
         facts.put("Trestle", VERSION == null ? "development" : VERSION);
         facts.put("Java", java.getVmName() + " " + java.getVmVersion());
@@ -86,8 +86,8 @@ public final class NodeInfoCollector {
                 "Heap",
                 ((process.totalMemory() - process.freeMemory()) >> 20) + " MiB of " + (process.maxMemory() >> 20)
                         + " MiB in use");
-        facts.put("Disk", (machine.free() >> 20) + " MiB free at " + machine.data());
-        facts.put("File descriptors", machine.open() + " of " + machine.maxDescriptors() + " in use");
+        facts.put("Disk", (hostResources.free() >> 20) + " MiB free at " + hostResources.data());
+        facts.put("File descriptors", hostResources.open() + " of " + hostResources.maxDescriptors() + " in use");
         return facts.entrySet().stream()
                 .map(fact -> String.format(Locale.ROOT, "%-16s : %s%n", fact.getKey(), fact.getValue()))
                 .collect(Collectors.joining());

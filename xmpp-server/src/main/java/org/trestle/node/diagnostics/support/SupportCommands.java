@@ -56,7 +56,7 @@ public final class SupportCommands implements Capability {
             DateTimeFormatter.ofPattern("yyyyMMdd-HHmmss", Locale.ROOT).withZone(ZoneOffset.UTC);
 
     private final CommandDispatcher commands;
-    private final Parts parts;
+    private final Dependencies dependencies;
 
     /**
      * The dependencies.
@@ -64,8 +64,8 @@ public final class SupportCommands implements Capability {
      * @param secrets supplies the secrets that the cluster stores in plaintext
      * @param executor handles requests from other nodes
      */
-    public record Parts(
-            ClusterQuery everyone,
+    public record Dependencies(
+            ClusterQuery clusterQuery,
             ActivityMonitor watch,
             NodeInfoCollector facts,
             Supplier<List<String>> secrets,
@@ -74,9 +74,9 @@ public final class SupportCommands implements Capability {
             InstantSource clock) {}
 
     /** @param commands the commands whose output is collected */
-    public SupportCommands(CommandDispatcher commands, Parts parts) {
+    public SupportCommands(CommandDispatcher commands, Dependencies dependencies) {
         this.commands = commands;
-        this.parts = parts;
+        this.dependencies = dependencies;
     }
 
     @Override
@@ -101,15 +101,17 @@ public final class SupportCommands implements Capability {
     /** Registers the handler for requests from other nodes. */
     @Override
     public void start() {
-        parts.everyone()
+        dependencies
+                .clusterQuery()
                 .register(
-                        SUBJECT, question -> CompletableFuture.supplyAsync(this::collectLocalFiles, parts.executor()));
+                        SUBJECT,
+                        rpcRequest -> CompletableFuture.supplyAsync(this::collectLocalFiles, dependencies.executor()));
     }
 
     /** Collects this node's files. They are redacted here as well, so that no secret leaves the node. */
     private List<List<String>> collectLocalFiles() {
-        SecretRedactor redaction = new SecretRedactor(parts.secrets().get());
-        Map<String, String> texts = new LinkedHashMap<>(parts.facts().collect());
+        SecretRedactor redaction = new SecretRedactor(dependencies.secrets().get());
+        Map<String, String> texts = new LinkedHashMap<>(dependencies.facts().collect());
         PER_NODE_COMMANDS.forEach(words -> texts.put(file(words), CapturingTerminal.run(commands, words)));
         List<List<String>> rows = new ArrayList<>();
         texts.forEach((name, text) -> rows.add(List.of(name, redaction.redact(text))));
@@ -122,29 +124,30 @@ public final class SupportCommands implements Capability {
 
     private FileResult bundle(Request request) throws ConsoleException, IOException {
         String given = request.argumentOrNull(0);
-        String name = given == null ? "support-" + TIME.format(parts.clock().instant()) : given;
+        String name =
+                given == null ? "support-" + TIME.format(dependencies.clock().instant()) : given;
         NewFile file = request.terminal().create(name.endsWith(".zip") ? name : name + ".zip", request.has(FORCE));
         request.progress("querying all nodes");
-        ClusterQuery.Replies answers = Await.done(parts.everyone().query(SUBJECT), QUERY_TIMEOUT);
+        ClusterQuery.Replies answers = Await.done(dependencies.clusterQuery().query(SUBJECT), QUERY_TIMEOUT);
         if (!answers.unresponsive().isEmpty()) {
             // Retry once, because a busy node is slow the first time that it handles this request.
-            answers = Await.done(parts.everyone().query(SUBJECT), QUERY_TIMEOUT);
+            answers = Await.done(dependencies.clusterQuery().query(SUBJECT), QUERY_TIMEOUT);
         }
         Map<String, String> texts = new LinkedHashMap<>();
         answers.rows().forEach((node, rows) -> rows.forEach(row -> texts.put(node + "/" + row.get(0), row.get(1))));
-        Await.done(parts.watch().logs(), QUERY_TIMEOUT)
+        Await.done(dependencies.watch().logs(), QUERY_TIMEOUT)
                 .forEach((node, rows) -> texts.put(node + "/log.txt", log(rows)));
         request.progress("checking the cluster; this takes a few seconds");
         clusterCommands().forEach(words -> texts.put("cluster/" + file(words), CapturingTerminal.run(commands, words)));
         SupportBundleWriter.write(
                 file,
                 new SupportBundleWriter.IndexHeader(
-                        parts.clock().instant(),
+                        dependencies.clock().instant(),
                         List.copyOf(answers.rows().keySet()),
                         answers.unresponsive(),
                         texts.getOrDefault("cluster/" + file(DOCTOR), "")),
                 texts,
-                new SecretRedactor(parts.secrets().get()));
+                new SecretRedactor(dependencies.secrets().get()));
         String place = file.finish();
         List<String> lines = new ArrayList<>();
         lines.add(FileResult.name(place) + " covers "
@@ -166,14 +169,14 @@ public final class SupportCommands implements Capability {
     /** Returns the read-only commands that need no arguments, and a probe for the first few call bridges. */
     private List<String> clusterCommands() {
         List<String> selected = new ArrayList<>(commands.commands().stream()
-                .filter(verb -> verb.permission() == ConsoleCommand.Permission.LOOK
-                        && verb.usage().arguments().stream().noneMatch(Usage.Parameter::required))
+                .filter(command -> command.permission() == ConsoleCommand.Permission.LOOK
+                        && command.usage().arguments().stream().noneMatch(Usage.Parameter::required))
                 .map(ConsoleCommand::words)
                 .filter(words -> !Set.copyOf(PER_NODE_COMMANDS).contains(words))
                 .filter(words -> !words.startsWith("syslog ")) // Each node's log is already included.
                 .filter(words -> !words.equals("probe turn")) // This is an alias of "turn probe".
                 .toList());
-        parts.callBridges().list().stream()
+        dependencies.callBridges().list().stream()
                 .limit(MAX_PROBES)
                 .forEach(bridge -> selected.add("probe callbridge " + bridge.name()));
         return selected;

@@ -79,7 +79,7 @@ public final class EdgeCommands {
                         "edge dns",
                         "",
                         "prints the DNS records that outside clients need",
-                        OutsideZone.FIELDS,
+                        PublicDnsRecords.FIELDS,
                         EdgeCommands::dns),
                 CommandDefinition.readOnly(
                         "edge log",
@@ -235,9 +235,9 @@ public final class EdgeCommands {
                 request.has(CheckResult.OPTION));
     }
 
-    private OutsideZone dns(Request request) throws ConsoleException {
+    private PublicDnsRecords dns(Request request) throws ConsoleException {
         ReadBarrier.await(parts.cluster(), request);
-        return OutsideZone.of(
+        return PublicDnsRecords.of(
                 parts.control().survey().edges().stream()
                         .map(EdgeOverview::link)
                         .toList(),

@@ -10,8 +10,8 @@ import org.trestle.edge.protocol.PublicPort;
 import org.trestle.net.buffer.BufferBudgets;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.peer.ProxyProtocol;
+import org.trestle.net.port.DetectionLimits;
 import org.trestle.net.port.PortService;
-import org.trestle.net.port.SharedLimits;
 import org.trestle.net.port.SharedPort;
 import org.trestle.node.edge.link.TunnelledClients;
 
@@ -34,7 +34,7 @@ public final class EdgePorts implements TunnelledClients, AutoCloseable {
     public record Services(PortService xmpp, PortService https, PortService http, PortService acme) {}
 
     /** @param accepting whether this node accepts new clients */
-    public EdgePorts(Services services, BooleanSupplier accepting, SharedLimits limits, BufferBudgets buffers) {
+    public EdgePorts(Services services, BooleanSupplier accepting, DetectionLimits limits, BufferBudgets buffers) {
         this.accepting = accepting;
         Map.of(
                         PublicPort.HTTPS, List.of(services.https(), services.xmpp(), services.acme()),

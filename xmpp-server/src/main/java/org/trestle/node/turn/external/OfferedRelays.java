@@ -63,13 +63,13 @@ public final class OfferedRelays implements ExternalServices {
 
     @Override
     public Logins logins(String name) {
-        Login ours = own.login(name);
+        Login clusterLogin = own.login(name);
         List<Service> oursToo = own.services();
         Map<Service, ExternalTurnServer> foreign = new HashMap<>(byService());
         foreign.keySet().removeAll(oursToo);
         return service -> {
             ExternalTurnServer relay = foreign.get(service);
-            return relay == null ? ours : login(relay, name, clock.get());
+            return relay == null ? clusterLogin : login(relay, name, clock.get());
         };
     }
 

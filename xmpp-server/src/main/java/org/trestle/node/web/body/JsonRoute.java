@@ -7,7 +7,7 @@ import org.trestle.net.http.HttpRoute;
 /** A route that reports errors in the format of {@link JsonResponses}. */
 public interface JsonRoute extends HttpRoute {
     @Override
-    default HttpAnswer refusal(HttpResponseStatus status, String why) {
-        return JsonResponses.error(status, why);
+    default HttpAnswer refusal(HttpResponseStatus status, String reason) {
+        return JsonResponses.error(status, reason);
     }
 }

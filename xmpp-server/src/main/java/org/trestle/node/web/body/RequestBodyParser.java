@@ -92,8 +92,8 @@ public final class RequestBodyParser {
                     .newDecoder()
                     .decode(ByteBuffer.wrap(content))
                     .toString();
-        } catch (CharacterCodingException other) {
-            throw new IllegalArgumentException("the body is not UTF-8", other);
+        } catch (CharacterCodingException failure) {
+            throw new IllegalArgumentException("the body is not UTF-8", failure);
         }
     }
 

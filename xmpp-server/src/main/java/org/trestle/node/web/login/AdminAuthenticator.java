@@ -43,7 +43,7 @@ public final class AdminAuthenticator {
      * @param mechanisms the SASL mechanisms of the client port, whose rate limits also apply here
      * @param domain the default domain for user names without one; supplies null until a domain is set
      */
-    public record Parts(
+    public record Dependencies(
             Tables tables,
             BooleanSupplier serving,
             SaslMechanisms mechanisms,
@@ -52,7 +52,7 @@ public final class AdminAuthenticator {
             LoginListener journal,
             InstantSource clock) {}
 
-    public AdminAuthenticator(Parts with) {
+    public AdminAuthenticator(Dependencies with) {
         this.callers = with.callers();
         this.journal = with.journal();
         this.passwords =
@@ -170,9 +170,9 @@ public final class AdminAuthenticator {
             }
             journal.admitted(request.client(), caller.name(), request.secure());
             return sessions.begin(caller.name(), callers.passwordVersion(caller.name()))
-                    .thenApply(begun -> JsonResponses.of(HttpResponseStatus.OK, json -> {
+                    .thenApply(newSession -> JsonResponses.of(HttpResponseStatus.OK, json -> {
                                 writeCaller(caller, json);
-                                if (!begun.replicated()) {
+                                if (!newSession.replicated()) {
                                     json.writeStringField(
                                             "note",
                                             "the session could not be replicated, so you are logged in on this node only");
@@ -180,7 +180,7 @@ public final class AdminAuthenticator {
                             })
                             .with(
                                     HttpHeaderNames.SET_COOKIE,
-                                    cookie(request, begun.token(), WebSessionStore.LIFETIME)));
+                                    cookie(request, newSession.token(), WebSessionStore.LIFETIME)));
         });
     }
 

@@ -51,8 +51,8 @@ public final class PageFiles {
             }
         } catch (IOException unreadable) {
             throw new UncheckedIOException(unreadable);
-        } catch (URISyntaxException odd) {
-            throw new IllegalStateException(odd);
+        } catch (URISyntaxException failure) {
+            throw new IllegalStateException(failure);
         }
     }
 

@@ -57,7 +57,7 @@ public final class PageRoute implements HttpRoute {
         }
         String page = page(request.path());
         if (page.equals(COMMANDS)) {
-            return commands.get().thenApply(made -> made.answer(request));
+            return commands.get().thenApply(created -> created.answer(request));
         }
         PageFile file = files.at(page);
         if (file == null) {

@@ -8,7 +8,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.xmpp.feature.AdHocCommand;
 import org.trestle.xmpp.feature.AdHocStep;
-import org.trestle.xmpp.feature.AdHocStep.Question;
+import org.trestle.xmpp.feature.AdHocStep.FormRequest;
 import org.trestle.xmpp.feature.IqRequest;
 import org.trestle.xmpp.form.DataForm;
 import org.trestle.xmpp.jid.Jid;
@@ -56,7 +56,7 @@ record CommandRequestHandler(CommandSessions sessions, IqRequest request, Jid re
         } else if (!session.tryAcquire()) {
             request.refuse(StanzaError.of(Condition.UNEXPECTED_REQUEST, "the previous step is still in progress"));
         } else {
-            Question current = session.current();
+            FormRequest current = session.current();
             if (action == CommandAction.CANCEL || (action != CommandAction.PREV && isCancelled())) {
                 sessions.close(session);
                 answer(session, "canceled", null, null, null);
@@ -85,7 +85,7 @@ record CommandRequestHandler(CommandSessions sessions, IqRequest request, Jid re
         return x != null && "cancel".equals(x.attribute("type"));
     }
 
-    private void submit(CommandSession session, Question current) {
+    private void submit(CommandSession session, FormRequest current) {
         Element x = request.element().child("x", DataForm.NAMESPACE);
         DataForm form = x == null ? null : DataForm.read(x);
         if (form == null || form.type() == DataForm.Type.FORM || form.type() == DataForm.Type.RESULT) {
@@ -106,8 +106,8 @@ record CommandRequestHandler(CommandSessions sessions, IqRequest request, Jid re
                 LOG.warn("command {} failed: {}", command.node(), failed.toString());
                 sessions.close(session);
                 request.refuse(StanzaError.of(Condition.INTERNAL_SERVER_ERROR));
-            } else if (next instanceof Question question) {
-                session.push(question);
+            } else if (next instanceof FormRequest formRequest) {
+                session.push(formRequest);
                 ask(session);
             } else if (next instanceof AdHocStep.Done done) {
                 sessions.close(session);
@@ -123,16 +123,16 @@ record CommandRequestHandler(CommandSessions sessions, IqRequest request, Jid re
     }
 
     private void ask(CommandSession session) {
-        Question question = session.current();
-        if (question == null) {
+        FormRequest formRequest = session.current();
+        if (formRequest == null) {
             throw new IllegalStateException("the command session has no pending form");
         }
-        CommandAction forward = question.last() ? CommandAction.COMPLETE : CommandAction.NEXT;
+        CommandAction forward = formRequest.last() ? CommandAction.COMPLETE : CommandAction.NEXT;
         List<CommandAction> allowed = session.hasPrevious() ? List.of(CommandAction.PREV, forward) : List.of(forward);
         Element.Builder actions = Element.of("actions", AdHocStep.COMMANDS).attribute("execute", word(forward));
         allowed.forEach(action -> actions.child(word(action)));
         session.release(sessions.now());
-        answer(session, "executing", actions.build(), question.form().element(), null);
+        answer(session, "executing", actions.build(), formRequest.form().element(), null);
     }
 
     private static String word(CommandAction action) {

@@ -5,7 +5,7 @@ import java.util.Deque;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.feature.AdHocCommand;
-import org.trestle.xmpp.feature.AdHocStep.Question;
+import org.trestle.xmpp.feature.AdHocStep.FormRequest;
 import org.trestle.xmpp.jid.Jid;
 
 /** One execution of a command by one JID. Only the thread that has called {@link #tryAcquire} may execute a step. */
@@ -13,7 +13,7 @@ final class CommandSession {
     final String id;
     final Jid requester;
     final AdHocCommand command;
-    private final Deque<Question> asked = new ArrayDeque<>();
+    private final Deque<FormRequest> formRequests = new ArrayDeque<>();
     private final AtomicBoolean busy = new AtomicBoolean();
     private volatile long touched;
 
@@ -40,19 +40,19 @@ final class CommandSession {
     }
 
     @Nullable
-    Question current() {
-        return asked.peek();
+    FormRequest current() {
+        return formRequests.peek();
     }
 
     boolean hasPrevious() {
-        return asked.size() > 1;
+        return formRequests.size() > 1;
     }
 
-    void push(Question question) {
-        asked.push(question);
+    void push(FormRequest formRequest) {
+        formRequests.push(formRequest);
     }
 
     void pop() {
-        asked.pop();
+        formRequests.pop();
     }
 }

@@ -30,12 +30,12 @@ final class CommandSessions {
     private final Map<String, CommandSession> open = new ConcurrentHashMap<>();
     private final AtomicLong issued = new AtomicLong();
     private final SecureRandom random = new SecureRandom();
-    private final FeatureServices site;
+    private final FeatureServices services;
     private final Counter full;
 
-    CommandSessions(FeatureServices site) {
-        this.site = site;
-        this.full = site.registry().counter("xmpp.commands.refused", "why", "limit");
+    CommandSessions(FeatureServices services) {
+        this.services = services;
+        this.full = services.registry().counter("xmpp.commands.refused", "why", "limit");
     }
 
     /** Opens a session, or returns null if the node's limit is reached. */
@@ -82,7 +82,7 @@ final class CommandSessions {
         }
         try {
             return Long.parseLong(id.substring(0, dash)) <= issued.get();
-        } catch (NumberFormatException none) {
+        } catch (NumberFormatException failure) {
             return false;
         }
     }
@@ -97,6 +97,6 @@ final class CommandSessions {
     }
 
     long now() {
-        return site.timers().nanos();
+        return services.timers().nanos();
     }
 }

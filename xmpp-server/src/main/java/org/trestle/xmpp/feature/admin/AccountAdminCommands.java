@@ -34,11 +34,11 @@ final class AccountAdminCommands {
     /** The maximum lifetime of a guest account. */
     static final Duration MAX_GUEST_LIFETIME = Duration.ofDays(366);
 
-    private final FeatureServices site;
+    private final FeatureServices services;
     private final Predicate<Jid> managers;
 
-    AccountAdminCommands(FeatureServices site, AdminRights rights) {
-        this.site = site;
+    AccountAdminCommands(FeatureServices services, AdminRights rights) {
+        this.services = services;
         this.managers = rights::manager;
     }
 
@@ -52,7 +52,7 @@ final class AccountAdminCommands {
                         requester -> AdminForms.accounts(
                                 "Deleting Users",
                                 "These accounts and all their data will be deleted.",
-                                jid -> unlessOwnAccount(requester, jid, site.accounts()::del))),
+                                jid -> unlessOwnAccount(requester, jid, services.accounts()::del))),
                 new AdminCommand(
                         "disable-user",
                         "Disable User",
@@ -68,7 +68,7 @@ final class AccountAdminCommands {
                         requester -> AdminForms.accounts(
                                 "Re-Enabling Users",
                                 "These accounts can log in again.",
-                                jid -> site.accounts().enable(jid, true))),
+                                jid -> services.accounts().enable(jid, true))),
                 new AdminCommand(
                         "end-user-session",
                         "End User Session",
@@ -118,13 +118,13 @@ final class AccountAdminCommands {
     private CompletionStage<AdHocStep> added(DataForm form) {
         String jid = AdminForms.account(form.value("accountjid"));
         String password = Objects.requireNonNullElse(form.value("password"), "");
-        String again = form.value("password-verify");
+        String confirmation = form.value("password-verify");
         String expiry = form.value(EXPIRY);
         Instant until = expiry == null ? null : moment(expiry);
         if (jid == null) {
             return AdHocStep.badPayload("accountjid must be a bare JID, such as user@example.com");
         }
-        if (again != null && !again.equals(password)) {
+        if (confirmation != null && !confirmation.equals(password)) {
             return AdHocStep.badPayload("the two passwords differ");
         }
         if (expiry != null && until == null) {
@@ -132,12 +132,12 @@ final class AccountAdminCommands {
                     EXPIRY + " must be a future time, such as 2030-01-31T12:00:00Z, or a number of seconds, at most "
                             + MAX_GUEST_LIFETIME.toDays() + " days from now");
         }
-        if (site.accounts().exists(jid)) {
+        if (services.accounts().exists(jid)) {
             return AdHocStep.refused(StanzaError.of(Condition.CONFLICT, "the account already exists"));
         }
         CompletionStage<Account> added = until == null
-                ? site.accounts().add(jid, password, false)
-                : site.accounts().addGuest(jid, password, until);
+                ? services.accounts().add(jid, password, false)
+                : services.accounts().addGuest(jid, password, until);
         return AdminForms.reported(added.thenCompose(account -> AdHocStep.done(result(account))));
     }
 
@@ -153,25 +153,26 @@ final class AccountAdminCommands {
     }
 
     private @Nullable Instant moment(String text) {
-        Instant now = site.timers().now();
+        Instant now = services.timers().now();
         Instant moment;
         try {
             moment = text.chars().allMatch(c -> c >= '0' && c <= '9') && text.length() < 12
                     ? now.plusSeconds(Long.parseLong(text))
                     : Instant.parse(text);
-        } catch (DateTimeException none) {
+        } catch (DateTimeException failure) {
             return null;
         }
         return moment.isAfter(now) && !moment.isAfter(now.plus(MAX_GUEST_LIFETIME)) ? moment : null;
     }
 
     private CompletionStage<Void> disable(String jid) {
-        return site.accounts().enable(jid, false).thenCompose(done -> endAll(jid));
+        return services.accounts().enable(jid, false).thenCompose(done -> endAll(jid));
     }
 
     private CompletionStage<Void> end(String text) {
         if (Jid.parse(text) instanceof FullJid full) {
-            Binding binding = site.cluster().directory().binding(full.bareJid().toString(), full.resource());
+            Binding binding =
+                    services.cluster().directory().binding(full.bareJid().toString(), full.resource());
             return binding == null
                     ? CompletableFuture.failedFuture(new AccountException("there is no session " + text))
                     : end(binding);
@@ -181,19 +182,19 @@ final class AccountAdminCommands {
 
     private CompletionStage<Void> endAll(String text) {
         String jid = AdminForms.account(text);
-        if (jid == null || !site.accounts().exists(jid)) {
+        if (jid == null || !services.accounts().exists(jid)) {
             return CompletableFuture.failedFuture(
                     new AccountException("there is no account " + AdminForms.shortened(text)));
         }
         CompletionStage<Void> all = CompletableFuture.completedFuture(null);
-        for (Binding binding : site.cluster().directory().bindings(jid)) {
+        for (Binding binding : services.cluster().directory().bindings(jid)) {
             all = all.thenCompose(done -> end(binding));
         }
         return all;
     }
 
     private CompletionStage<Void> end(Binding binding) {
-        return site.cluster().directory().unbind(binding.account(), binding.resource(), binding.session());
+        return services.cluster().directory().unbind(binding.account(), binding.resource(), binding.session());
     }
 
     private CompletionStage<AdHocStep> password() {
@@ -210,8 +211,9 @@ final class AccountAdminCommands {
                     String password = Objects.requireNonNullElse(form.value("password"), "");
                     return jid == null
                             ? AdHocStep.badPayload("accountjid must be a bare JID")
-                            : AdminForms.reported(
-                                    site.accounts().passwd(jid, password).thenCompose(done -> AdHocStep.done(null)));
+                            : AdminForms.reported(services.accounts()
+                                    .passwd(jid, password)
+                                    .thenCompose(done -> AdHocStep.done(null)));
                 });
     }
 }

@@ -34,12 +34,12 @@ record AdminCommand(
     }
 
     @Override
-    public boolean permits(Jid asker) {
-        return permitted.test(asker);
+    public boolean permits(Jid requester) {
+        return permitted.test(requester);
     }
 
     @Override
-    public CompletionStage<AdHocStep> begin(Jid asker) {
-        return first.apply(asker);
+    public CompletionStage<AdHocStep> begin(Jid requester) {
+        return first.apply(requester);
     }
 }

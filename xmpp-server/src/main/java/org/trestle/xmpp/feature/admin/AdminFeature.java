@@ -19,13 +19,13 @@ public final class AdminFeature implements Feature {
 
     @Override
     public void install(FeatureContext context) {
-        FeatureServices site = context.services();
-        AdminRights rights = new AdminRights(site);
-        new AccountAdminCommands(site, rights).all().forEach(context::command);
+        FeatureServices services = context.services();
+        AdminRights rights = new AdminRights(services);
+        new AccountAdminCommands(services, rights).all().forEach(context::command);
         new UserInfoCommands(context, rights).all().forEach(context::command);
-        new UserListCommands(site, rights).all().forEach(context::command);
+        new UserListCommands(services, rights).all().forEach(context::command);
         new NoticeCommands(context, rights).all().forEach(context::command);
-        new ServerCommands(site, rights).all().forEach(context::command);
-        context.untilClosed(site.cluster().directory().listen(new WelcomeMessageSender(context)));
+        new ServerCommands(services, rights).all().forEach(context::command);
+        context.untilClosed(services.cluster().directory().listen(new WelcomeMessageSender(context)));
     }
 }

@@ -10,13 +10,13 @@ import org.trestle.xmpp.jid.Jid;
  * Decides who may execute administrative commands. It is consulted at each step, so a revoked right takes effect
  * immediately on every node.
  */
-record AdminRights(FeatureServices site) {
+record AdminRights(FeatureServices services) {
 
     /** Returns whether the requester is an administrator's account or one of its sessions. */
     boolean administrator(Jid requester) {
         return (requester instanceof FullJid || requester instanceof BareJid)
-                && site.domains().test(requester.domain())
-                && site.accounts().isAdmin(requester.bare().toString());
+                && services.domains().test(requester.domain())
+                && services.accounts().isAdmin(requester.bare().toString());
     }
 
     /**
@@ -32,7 +32,7 @@ record AdminRights(FeatureServices site) {
         int dot = domain.indexOf('.');
         return requester instanceof DomainJid
                 && dot > 0
-                && site.domains().test(domain.substring(dot + 1))
-                && site.callBridges().isGranted(domain.substring(0, dot));
+                && services.domains().test(domain.substring(dot + 1))
+                && services.callBridges().isGranted(domain.substring(0, dot));
     }
 }

@@ -23,18 +23,19 @@ final class Announcer {
     static final int BATCH_SIZE = 100;
 
     private final FeatureContext context;
-    private final FeatureServices site;
+    private final FeatureServices services;
 
     Announcer(FeatureContext context) {
         this.context = context;
-        this.site = context.services();
+        this.services = context.services();
     }
 
     /** Completes with the number of accounts once the message has been routed to all of them. */
     CompletionStage<Integer> announce(String text) {
-        return CompletableFuture.supplyAsync(() -> site.accounts().list().stream()
+        return CompletableFuture.supplyAsync(() -> services.accounts().list().stream()
                         .map(Account::jid)
-                        .filter(jid -> !site.cluster().directory().bindings(jid).isEmpty())
+                        .filter(jid ->
+                                !services.cluster().directory().bindings(jid).isEmpty())
                         .map(BareJid::of)
                         .toList())
                 .thenCompose(online -> {
@@ -45,7 +46,7 @@ final class Announcer {
     }
 
     private void sendBatch(Iterator<BareJid> left, int all, String text, CompletableFuture<Integer> done) {
-        List<Endpoint> here = List.copyOf(site.endpoints().all());
+        List<Endpoint> here = List.copyOf(services.endpoints().all());
         if (!left.hasNext() || here.isEmpty()) {
             done.complete(all);
             return;

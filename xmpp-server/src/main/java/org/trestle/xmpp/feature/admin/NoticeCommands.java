@@ -32,7 +32,7 @@ final class NoticeCommands {
                         "announce",
                         "Send Announcement to Online Users",
                         managers,
-                        asker -> text(
+                        requester -> text(
                                 "Making an Announcement",
                                 "announcement",
                                 List.of(),
@@ -42,20 +42,21 @@ final class NoticeCommands {
                         "set-motd",
                         "Set Message of the Day",
                         managers,
-                        asker -> notice("Setting the Message of the Day", Setting.MOTD)),
+                        requester -> notice("Setting the Message of the Day", Setting.MOTD)),
                 new AdminCommand(
                         "edit-motd",
                         "Edit Message of the Day",
                         managers,
-                        asker -> notice("Editing the Message of the Day", Setting.MOTD)),
-                new AdminCommand("delete-motd", "Delete Message of the Day", managers, asker -> without(Setting.MOTD)),
+                        requester -> notice("Editing the Message of the Day", Setting.MOTD)),
+                new AdminCommand(
+                        "delete-motd", "Delete Message of the Day", managers, requester -> without(Setting.MOTD)),
                 new AdminCommand(
                         "set-welcome",
                         "Set Welcome Message",
                         managers,
-                        asker -> notice("Setting the Welcome Message", Setting.WELCOME)),
+                        requester -> notice("Setting the Welcome Message", Setting.WELCOME)),
                 new AdminCommand(
-                        "delete-welcome", "Delete Welcome Message", managers, asker -> without(Setting.WELCOME)));
+                        "delete-welcome", "Delete Welcome Message", managers, requester -> without(Setting.WELCOME)));
     }
 
     private CompletionStage<AdHocStep> notice(String title, Setting<String> setting) {

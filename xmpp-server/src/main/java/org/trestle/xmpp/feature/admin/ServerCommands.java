@@ -18,17 +18,17 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
  * bridge cannot promote itself. The unsupported commands name an alternative.
  */
 final class ServerCommands {
-    private final FeatureServices site;
+    private final FeatureServices services;
     private final AdminRights rights;
 
-    ServerCommands(FeatureServices site, AdminRights rights) {
-        this.site = site;
+    ServerCommands(FeatureServices services, AdminRights rights) {
+        this.services = services;
         this.rights = rights;
     }
 
     List<AdminCommand> all() {
         List<AdminCommand> commands = new ArrayList<>();
-        commands.add(new AdminCommand("edit-admin", "Edit Admin List", rights::administrator, asker -> admins()));
+        commands.add(new AdminCommand("edit-admin", "Edit Admin List", rights::administrator, requester -> admins()));
         String console =
                 "stop and start each node on its own host, one at a time, so that the cluster stays " + "available";
         commands.add(absent("restart", "Restart Service", console));
@@ -39,17 +39,17 @@ final class ServerCommands {
         return commands;
     }
 
-    private AdminCommand absent(String name, String title, String why) {
+    private AdminCommand absent(String name, String title, String reason) {
         return new AdminCommand(
                 name,
                 title,
                 false,
                 rights::administrator,
-                asker -> AdHocStep.refused(StanzaError.of(Condition.FEATURE_NOT_IMPLEMENTED, why)));
+                requester -> AdHocStep.refused(StanzaError.of(Condition.FEATURE_NOT_IMPLEMENTED, reason)));
     }
 
     private List<String> now() {
-        return site.accounts().list().stream()
+        return services.accounts().list().stream()
                 .filter(Account::admin)
                 .map(Account::jid)
                 .toList();
@@ -71,7 +71,7 @@ final class ServerCommands {
         Set<String> jids = new LinkedHashSet<>();
         for (String text : wanted) {
             String jid = AdminForms.account(text);
-            if (jid == null || !site.accounts().exists(jid)) {
+            if (jid == null || !services.accounts().exists(jid)) {
                 return AdHocStep.badPayload("there is no account " + AdminForms.shortened(text));
             }
             jids.add(jid);
@@ -83,12 +83,12 @@ final class ServerCommands {
             CompletionStage<Void> all = CompletableFuture.completedFuture(null);
             for (String jid : jids) {
                 if (!now.contains(jid)) {
-                    all = all.thenCompose(done -> site.accounts().admin(jid, true));
+                    all = all.thenCompose(done -> services.accounts().admin(jid, true));
                 }
             }
             for (String jid : now) {
                 if (!jids.contains(jid)) {
-                    all = all.thenCompose(done -> site.accounts().admin(jid, false));
+                    all = all.thenCompose(done -> services.accounts().admin(jid, false));
                 }
             }
             return AdminForms.reported(all.thenCompose(done -> AdHocStep.done(null)));

@@ -27,26 +27,29 @@ import org.trestle.xmpp.xml.Element;
 /** The commands that show a user's roster, last login and sessions (XEP-0133 4.8 to 4.10). */
 final class UserInfoCommands {
     private final FeatureContext context;
-    private final FeatureServices site;
+    private final FeatureServices services;
     private final Predicate<Jid> managers;
 
     UserInfoCommands(FeatureContext context, AdminRights rights) {
         this.context = context;
-        this.site = context.services();
+        this.services = context.services();
         this.managers = rights::manager;
     }
 
     List<AdminCommand> all() {
         return List.of(
                 new AdminCommand(
-                        "get-user-roster", "Get User Roster", managers, asker -> of("accountjids", this::roster)),
+                        "get-user-roster", "Get User Roster", managers, requester -> of("accountjids", this::roster)),
                 new AdminCommand(
                         "get-user-lastlogin",
                         "Get User Last Login Time",
                         managers,
-                        asker -> of("accountjids", this::lastLogin)),
+                        requester -> of("accountjids", this::lastLogin)),
                 new AdminCommand(
-                        "user-stats", "Get User Statistics", managers, asker -> of("accountjid", this::statistics)));
+                        "user-stats",
+                        "Get User Statistics",
+                        managers,
+                        requester -> of("accountjid", this::statistics)));
     }
 
     private CompletionStage<AdHocStep> of(String var, Function<BareJid, Element> facts) {
@@ -59,7 +62,7 @@ final class UserInfoCommands {
             if (jid == null || form.values(var).size() > 1) {
                 return AdHocStep.badPayload("exactly one bare JID is required");
             }
-            if (!site.accounts().exists(jid)) {
+            if (!services.accounts().exists(jid)) {
                 return AdHocStep.refused(StanzaError.of(Condition.ITEM_NOT_FOUND, "there is no account " + jid));
             }
             return CompletableFuture.completedFuture(new AdHocStep.Done(facts.apply(BareJid.of(jid)), null));
@@ -76,7 +79,8 @@ final class UserInfoCommands {
     }
 
     private Element lastLogin(BareJid account) {
-        Instant login = LastSeen.of(site.cluster().tables(), account.toString()).login();
+        Instant login =
+                LastSeen.of(services.cluster().tables(), account.toString()).login();
         List<String> moments = login == null
                 ? List.of()
                 : List.of(login.truncatedTo(ChronoUnit.SECONDS).toString());
@@ -91,9 +95,9 @@ final class UserInfoCommands {
     private Element statistics(BareJid account) {
         List<String> resources = new ArrayList<>();
         Set<String> addresses = new LinkedHashSet<>();
-        for (Binding binding : site.cluster().directory().bindings(account.toString())) {
+        for (Binding binding : services.cluster().directory().bindings(account.toString())) {
             resources.add(binding.resource());
-            Endpoint here = site.endpoints().get(binding.session());
+            Endpoint here = services.endpoints().get(binding.session());
             if (here != null && here.stream().peer().getAddress() != null) {
                 addresses.add(here.stream().peer().getAddress().getHostAddress());
             }

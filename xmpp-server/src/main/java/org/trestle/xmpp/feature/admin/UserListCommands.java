@@ -28,11 +28,11 @@ final class UserListCommands {
 
     private static final List<String> CHOICES = List.of("25", "50", "75", "100", "150", "200", "none");
 
-    private final FeatureServices site;
+    private final FeatureServices services;
     private final Predicate<Jid> managers;
 
-    UserListCommands(FeatureServices site, AdminRights rights) {
-        this.site = site;
+    UserListCommands(FeatureServices services, AdminRights rights) {
+        this.services = services;
         this.managers = rights::manager;
     }
 
@@ -50,11 +50,11 @@ final class UserListCommands {
         return commands;
     }
 
-    private void add(List<AdminCommand> commands, String kind, String list, Predicate<Account> which) {
+    private void add(List<AdminCommand> commands, String kind, String list, Predicate<Account> filter) {
         String title = Character.toUpperCase(kind.charAt(0)) + kind.substring(1) + " Users";
         commands.add(new AdminCommand(
-                "get-" + kind + "-users-num", "Get Number of " + title, managers, asker -> number(kind, which)));
-        commands.add(new AdminCommand(list, "Get List of " + title, managers, asker -> list(kind, title, which)));
+                "get-" + kind + "-users-num", "Get Number of " + title, managers, requester -> number(kind, filter)));
+        commands.add(new AdminCommand(list, "Get List of " + title, managers, requester -> list(kind, title, filter)));
     }
 
     private boolean online(Account account) {
@@ -66,15 +66,15 @@ final class UserListCommands {
     }
 
     private List<Binding> bindings(Account account) {
-        return site.cluster().directory().bindings(account.jid());
+        return services.cluster().directory().bindings(account.jid());
     }
 
-    private Stream<Account> matching(Predicate<Account> which) {
-        return site.accounts().list().stream().filter(which);
+    private Stream<Account> matching(Predicate<Account> filter) {
+        return services.accounts().list().stream().filter(filter);
     }
 
-    private CompletionStage<AdHocStep> number(String kind, Predicate<Account> which) {
-        return CompletableFuture.supplyAsync(() -> matching(which).count())
+    private CompletionStage<AdHocStep> number(String kind, Predicate<Account> filter) {
+        return CompletableFuture.supplyAsync(() -> matching(filter).count())
                 .thenCompose(count -> AdHocStep.done(DataForm.result(
                         AdminCommand.ADMIN,
                         List.of(Field.of(
@@ -84,7 +84,7 @@ final class UserListCommands {
                                 Long.toString(count))))));
     }
 
-    private CompletionStage<AdHocStep> list(String kind, String title, Predicate<Account> which) {
+    private CompletionStage<AdHocStep> list(String kind, String title, Predicate<Account> filter) {
         Field max = Field.of(Field.Kind.LIST_SINGLE, "max_items", "Maximum number of items to show")
                 .withOptions(CHOICES.stream()
                         .map(choice -> new Field.Option(choice, choice))
@@ -93,7 +93,7 @@ final class UserListCommands {
             Integer wanted = wanted(form.value("max_items"));
             return wanted == null
                     ? AdHocStep.badPayload("max_items must be none or a positive number")
-                    : CompletableFuture.supplyAsync(() -> matching(which)
+                    : CompletableFuture.supplyAsync(() -> matching(filter)
                                     .map(Account::jid)
                                     .limit(Math.min(wanted, MAX_RESULTS + 1))
                                     .toList())
@@ -108,7 +108,7 @@ final class UserListCommands {
         try {
             int number = Integer.parseInt(text);
             return number > 0 ? number : null;
-        } catch (NumberFormatException none) {
+        } catch (NumberFormatException failure) {
             return null;
         }
     }

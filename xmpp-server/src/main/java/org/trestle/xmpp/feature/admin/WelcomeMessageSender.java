@@ -19,26 +19,26 @@ import org.trestle.xmpp.xml.Namespaces;
  */
 final class WelcomeMessageSender implements Directory.Listener {
     private final FeatureContext context;
-    private final FeatureServices site;
+    private final FeatureServices services;
 
     WelcomeMessageSender(FeatureContext context) {
         this.context = context;
-        this.site = context.services();
+        this.services = context.services();
     }
 
     @Override
     public void updated(Binding before, Binding after) {
         if (Availability.isAvailable(before)
                 || !Availability.isAvailable(after)
-                || !after.node().equals(site.cluster().self())) {
+                || !after.node().equals(services.cluster().self())) {
             return;
         }
-        String text = Setting.WELCOME.get(site.cluster().tables());
-        Endpoint session = site.endpoints().get(after.session());
+        String text = Setting.WELCOME.get(services.cluster().tables());
+        Endpoint session = services.endpoints().get(after.session());
         if (text != null
                 && session != null
-                && LastSeen.of(site.cluster().tables(), after.account()).login() == null
-                && site.accounts().exists(after.account())) {
+                && LastSeen.of(services.cluster().tables(), after.account()).login() == null
+                && services.accounts().exists(after.account())) {
             Jid jid = session.address();
             Element body = Element.of("body", Namespaces.CLIENT).text(text).build();
             session.onLoop(() ->

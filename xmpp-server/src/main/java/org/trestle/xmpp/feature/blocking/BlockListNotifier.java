@@ -28,19 +28,20 @@ final class BlockListNotifier implements BiConsumer<@Nullable Row, @Nullable Row
             SessionAttribute.flag(BlockingFeature.NAMESPACE);
 
     private final FeatureContext context;
-    private final FeatureServices site;
+    private final FeatureServices services;
     private final AtomicLong numbers = new AtomicLong();
 
     BlockListNotifier(FeatureContext context) {
         this.context = context;
-        this.site = context.services();
+        this.services = context.services();
     }
 
     /** Subscribes the session to pushes because it has requested the list. Runs on its event loop. */
     void subscribe(@Nullable Jid jid) {
         if (jid instanceof FullJid full) {
-            Binding binding = site.cluster().directory().binding(full.bareJid().toString(), full.resource());
-            if (binding != null && site.endpoints().get(binding.session()) instanceof ClientSession session) {
+            Binding binding =
+                    services.cluster().directory().binding(full.bareJid().toString(), full.resource());
+            if (binding != null && services.endpoints().get(binding.session()) instanceof ClientSession session) {
                 session.set(REQUESTED_BLOCK_LIST, true);
             }
         }
@@ -72,8 +73,8 @@ final class BlockListNotifier implements BiConsumer<@Nullable Row, @Nullable Row
 
     /** Runs the task for each of the account's sessions on this node, on the session's event loop. */
     private void sessions(String account, Consumer<ClientSession> task) {
-        for (Binding binding : site.cluster().directory().bindings(account)) {
-            if (site.endpoints().get(binding.session()) instanceof ClientSession session) {
+        for (Binding binding : services.cluster().directory().bindings(account)) {
+            if (services.endpoints().get(binding.session()) instanceof ClientSession session) {
                 session.onLoop(() -> task.accept(session));
             }
         }

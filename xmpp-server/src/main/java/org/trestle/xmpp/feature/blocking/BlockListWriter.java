@@ -25,13 +25,13 @@ final class BlockListWriter {
      */
     private static final int MAX_ATTEMPTS = 10;
 
-    private final FeatureServices site;
+    private final FeatureServices services;
     private final Tables tables;
     private final AccountTaskQueue turns = new AccountTaskQueue();
 
-    BlockListWriter(FeatureServices site) {
-        this.site = site;
-        this.tables = site.cluster().tables();
+    BlockListWriter(FeatureServices services) {
+        this.services = services;
+        this.tables = services.cluster().tables();
     }
 
     /**
@@ -56,9 +56,9 @@ final class BlockListWriter {
 
     private @Nullable ClientSession sender(IqRequest request) {
         Binding binding = request.iq().from() instanceof FullJid from
-                ? site.cluster().directory().binding(from.bareJid().toString(), from.resource())
+                ? services.cluster().directory().binding(from.bareJid().toString(), from.resource())
                 : null;
-        return binding != null && site.endpoints().get(binding.session()) instanceof ClientSession session
+        return binding != null && services.endpoints().get(binding.session()) instanceof ClientSession session
                 ? session
                 : null;
     }

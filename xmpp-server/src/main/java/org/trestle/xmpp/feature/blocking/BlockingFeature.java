@@ -4,7 +4,7 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Tables;
-import org.trestle.xmpp.feature.AccountsOnly;
+import org.trestle.xmpp.feature.AccountsOnlyIqHandler;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureInfo;
@@ -42,7 +42,7 @@ public final class BlockingFeature implements Feature {
                     "blocklist",
                     account(request) == null ? Set.of() : list(tables, request).jids()));
         });
-        IqHandler block = new AccountsOnly(context.services().accounts(), request -> block(writer, request));
+        IqHandler block = new AccountsOnlyIqHandler(context.services().accounts(), request -> block(writer, request));
         context.iq(Iq.Type.SET, "block", NAMESPACE, Scope.ACCOUNT, block);
         context.iq(Iq.Type.SET, "unblock", NAMESPACE, Scope.ACCOUNT, request -> unblock(writer, request));
     }

@@ -48,8 +48,8 @@ public final class CarbonsFeature implements Feature {
     }
 
     /** Enables or disables carbons. Requesting the state that is already set is not an error. */
-    private static void setEnabled(FeatureServices site, IqRequest request, boolean on) {
-        ClientSession session = session(site, request.iq().from());
+    private static void setEnabled(FeatureServices services, IqRequest request, boolean on) {
+        ClientSession session = session(services, request.iq().from());
         if (session == null) {
             request.refuse(StanzaError.of(StanzaError.Condition.NOT_ALLOWED));
             return;
@@ -64,12 +64,12 @@ public final class CarbonsFeature implements Feature {
         });
     }
 
-    private static @Nullable ClientSession session(FeatureServices site, @Nullable Jid jid) {
+    private static @Nullable ClientSession session(FeatureServices services, @Nullable Jid jid) {
         if (!(jid instanceof FullJid full)) {
             return null;
         }
-        Binding binding = site.cluster().directory().binding(full.bareJid().toString(), full.resource());
-        return binding != null && site.endpoints().get(binding.session()) instanceof ClientSession session
+        Binding binding = services.cluster().directory().binding(full.bareJid().toString(), full.resource());
+        return binding != null && services.endpoints().get(binding.session()) instanceof ClientSession session
                 ? session
                 : null;
     }

@@ -63,8 +63,9 @@ final class InactiveClientQueue implements CsiQueue {
      * subscriptions need a reaction, and the client waits for its own presence.
      */
     private boolean isDeferrable(Presence presence) {
-        boolean news = presence.type() == Presence.Type.AVAILABLE || presence.type() == Presence.Type.UNAVAILABLE;
-        return news && presence.from() != null && !client.equals(presence.from());
+        boolean isAvailabilityUpdate =
+                presence.type() == Presence.Type.AVAILABLE || presence.type() == Presence.Type.UNAVAILABLE;
+        return isAvailabilityUpdate && presence.from() != null && !client.equals(presence.from());
     }
 
     private boolean defer(Presence presence) {

@@ -26,9 +26,9 @@ public final class ExtDiscoFeature implements Feature {
      * The services and their push subscribers for one group of clients: either those that connect through an edge, or
      * those that connect directly.
      */
-    private record Side(ExternalServices services, ServicesPush push) {
+    private record Side(ExternalServices services, ServiceUpdatePusher push) {
         static Side of(FeatureContext context, ExternalServices services) {
-            ServicesPush push = new ServicesPush(context, services);
+            ServiceUpdatePusher push = new ServiceUpdatePusher(context, services);
             context.untilClosed(services.onChange(push::changed));
             return new Side(services, push);
         }
@@ -62,11 +62,11 @@ public final class ExtDiscoFeature implements Feature {
 
     private static boolean allowed(FeatureContext context, IqRequest request) {
         Jid from = request.iq().from();
-        boolean ours = from != null && (isAccount(context, from) || isComponent(context, from));
-        if (!ours) {
+        boolean isLocalRequester = from != null && (isAccount(context, from) || isComponent(context, from));
+        if (!isLocalRequester) {
             request.refuse(StanzaError.of(Condition.FORBIDDEN));
         }
-        return ours;
+        return isLocalRequester;
     }
 
     private static boolean isOutside(FeatureContext context, IqRequest request) {
@@ -82,7 +82,7 @@ public final class ExtDiscoFeature implements Feature {
         return context.components().get().contains(from.domain());
     }
 
-    private static void list(ExternalServices services, ServicesPush push, IqRequest request) {
+    private static void list(ExternalServices services, ServiceUpdatePusher push, IqRequest request) {
         String type = request.element().attribute("type");
         Element.Builder list = Element.of("services", NAMESPACE).attribute("type", type);
         var logins = services.logins(name(request));
@@ -91,7 +91,7 @@ public final class ExtDiscoFeature implements Feature {
                 list.child(ServiceElements.element(service, logins.of(service), null));
             }
         }
-        push.asked(request.iq(), type);
+        push.subscribe(request.iq(), type);
         request.answer(list.build());
     }
 

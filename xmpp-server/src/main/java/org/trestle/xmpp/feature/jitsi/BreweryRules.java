@@ -11,7 +11,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
  * The rules of brewery rooms, in which video bridges and other service accounts report their status every few seconds.
  * Only the focus receives these reports.
  */
-record BreweryRules(JitsiInstallation setup) implements RoomRules {
+record BreweryRules(JitsiInstallation installation) implements RoomRules {
 
     @Override
     public boolean areMeetings() {
@@ -19,21 +19,21 @@ record BreweryRules(JitsiInstallation setup) implements RoomRules {
     }
 
     @Override
-    public @Nullable StanzaError checkNickname(BareJid room, String nick, Jid who) {
-        return setup.isServiceAccount(who)
+    public @Nullable StanzaError checkNickname(BareJid room, String nick, Jid user) {
+        return installation.isServiceAccount(user)
                 ? null
                 : StanzaError.of(
                         Condition.FORBIDDEN,
-                        "only accounts of " + setup.serviceAccountDomain() + " may join this room");
+                        "only accounts of " + installation.serviceAccountDomain() + " may join this room");
     }
 
     @Override
-    public boolean isServiceAccount(Jid who) {
-        return setup.isServiceAccount(who);
+    public boolean isServiceAccount(Jid user) {
+        return installation.isServiceAccount(user);
     }
 
     @Override
     public boolean sees(BareJid room, Jid receiver, Jid other) {
-        return setup.isFocus(receiver) || setup.isFocus(other);
+        return installation.isFocus(receiver) || installation.isFocus(other);
     }
 }

@@ -32,51 +32,51 @@ final class FocusAlias implements DomainService {
      */
     private static final String REQUEST_ID_PREFIX = "conference:";
 
-    private final JitsiInstallations setups;
+    private final JitsiInstallations installations;
     private final Directory directory;
     private final StanzaRouter router;
 
-    FocusAlias(JitsiInstallations setups, Directory directory, StanzaRouter router) {
-        this.setups = setups;
+    FocusAlias(JitsiInstallations installations, Directory directory, StanzaRouter router) {
+        this.installations = installations;
         this.directory = directory;
         this.router = router;
     }
 
-    private @Nullable JitsiInstallation setup(String domain) {
-        return domain.startsWith(LABEL) ? setups.at(domain.substring(LABEL.length())) : null;
+    private @Nullable JitsiInstallation installation(String domain) {
+        return domain.startsWith(LABEL) ? installations.at(domain.substring(LABEL.length())) : null;
     }
 
     @Override
     public boolean serves(String domain) {
-        return setup(domain) != null;
+        return installation(domain) != null;
     }
 
     @Override
     public void handle(Stanza stanza, Jid to, @Nullable StanzaSource source) {
-        JitsiInstallation setup = setup(to.domain());
+        JitsiInstallation installation = installation(to.domain());
         Jid from = stanza.from();
-        if (setup == null || from == null || stanza instanceof Presence) {
+        if (installation == null || from == null || stanza instanceof Presence) {
             return;
         }
-        if (setup.isFocus(from) && to.resource() != null) {
-            forwardToClient(setup, stanza, to.resource(), source);
+        if (installation.isFocus(from) && to.resource() != null) {
+            forwardToClient(installation, stanza, to.resource(), source);
         } else if (to.resource() == null) {
-            forwardToFocus(setup, stanza, from, source);
+            forwardToFocus(installation, stanza, from, source);
         } else {
             refuse(stanza, StanzaError.of(Condition.ITEM_NOT_FOUND, "only the focus may send to this address"));
         }
     }
 
     /** Returns Jicofo's newest session, because a dead session may still be bound. */
-    private @Nullable Jid session(JitsiInstallation setup) {
-        List<Binding> all = directory.bindings(setup.focus().toString());
+    private @Nullable Jid session(JitsiInstallation installation) {
+        List<Binding> all = directory.bindings(installation.focus().toString());
         Binding newest = null;
         for (Binding each : all) {
             if (newest == null || each.index() > newest.index()) {
                 newest = each;
             }
         }
-        return newest == null ? null : setup.focus().withResource(newest.resource());
+        return newest == null ? null : installation.focus().withResource(newest.resource());
     }
 
     private static boolean isConference(Stanza stanza) {
@@ -86,18 +86,19 @@ final class FocusAlias implements DomainService {
                 && Jitsi.FOCUS.equals(iq.content().firstNamespace());
     }
 
-    private void forwardToFocus(JitsiInstallation setup, Stanza stanza, Jid from, @Nullable StanzaSource source) {
-        Jid focus = session(setup);
+    private void forwardToFocus(
+            JitsiInstallation installation, Stanza stanza, Jid from, @Nullable StanzaSource source) {
+        Jid focus = session(installation);
         boolean conference = isConference(stanza);
         if (focus == null) {
             if (conference) {
-                router.route(notReady(setup, (Iq) stanza), null);
+                router.route(notReady(installation, (Iq) stanza), null);
             } else {
                 refuse(stanza, StanzaError.of(Condition.SERVICE_UNAVAILABLE, "no focus is connected"));
             }
             return;
         }
-        Jid alias = Jid.parse(setup.alias() + "/" + from);
+        Jid alias = Jid.parse(installation.alias() + "/" + from);
         if (!(alias instanceof DomainJid)) {
             refuse(
                     stanza,
@@ -109,15 +110,15 @@ final class FocusAlias implements DomainService {
     }
 
     private void forwardToClient(
-            JitsiInstallation setup, Stanza stanza, String clientJid, @Nullable StanzaSource source) {
+            JitsiInstallation installation, Stanza stanza, String clientJid, @Nullable StanzaSource source) {
         if (!(Jid.parse(clientJid) instanceof FullJid client)) {
             refuse(stanza, StanzaError.of(Condition.ITEM_NOT_FOUND, "the resource must be the full JID of a client"));
             return;
         }
-        Stanza unpacked = stanza.withFrom(Jid.of(setup.alias())).withTo(client);
+        Stanza unpacked = stanza.withFrom(Jid.of(installation.alias())).withTo(client);
         if (unpacked instanceof Iq iq && !iq.isRequest() && iq.id().startsWith(REQUEST_ID_PREFIX)) {
             Iq known = withId(iq, iq.id().substring(REQUEST_ID_PREFIX.length()));
-            router.route(isGone(known) ? notReady(setup, known.withFrom(client)) : known, source);
+            router.route(isGone(known) ? notReady(installation, known.withFrom(client)) : known, source);
         } else {
             router.route(unpacked, source);
         }
@@ -135,12 +136,12 @@ final class FocusAlias implements DomainService {
      * Returns a "not ready" result for the client's {@code request}. This makes the client retry after 1, 2 and 4
      * seconds, whereas an error would make it give up.
      */
-    private static Iq notReady(JitsiInstallation setup, Iq request) {
+    private static Iq notReady(JitsiInstallation installation, Iq request) {
         Element conference = Element.of("conference", Jitsi.FOCUS)
                 .attribute("ready", "false")
-                .attribute("focusjid", setup.focus().toString())
+                .attribute("focusjid", installation.focus().toString())
                 .build();
-        return Iq.of(Iq.Type.RESULT, Jid.of(setup.alias()), request.from(), request.id(), conference);
+        return Iq.of(Iq.Type.RESULT, Jid.of(installation.alias()), request.from(), request.id(), conference);
     }
 
     private static Iq withId(Iq iq, String id) {

@@ -16,7 +16,7 @@ import org.trestle.xmpp.stanza.Stanza;
  * Blocks unauthorized senders from all addresses of a Jitsi Meet installation that requires tokens: its rooms, its
  * services, its focus and its service accounts. The room rules apply the same check to joins.
  */
-record InstallationGuard(JitsiInstallations setups, List<JitsiService> services, Rooms rooms, TokenAccess access)
+record InstallationGuard(JitsiInstallations installations, List<JitsiService> services, Rooms rooms, TokenAccess access)
         implements RouteHooks.Filter {
     private static final RouteHooks.Refusal REFUSAL = new RouteHooks.Refusal(TokenAccess.TOKEN_REQUIRED);
 
@@ -27,37 +27,41 @@ record InstallationGuard(JitsiInstallations setups, List<JitsiService> services,
         if (!(source instanceof ClientSession session) || to == null || from == null) {
             return null;
         }
-        JitsiInstallation setup = installationOf(to);
+        JitsiInstallation installation = installationOf(to);
         // If the from address is not the session's own, a room or the focus alias is forwarding the stanza, which has
         // then already been checked.
-        if (setup == null
+        if (installation == null
                 || !from.bare().equals(session.address().bare())
-                || (stanza instanceof Presence && !setup.isServiceAccount(to))) {
+                || (stanza instanceof Presence && !installation.isServiceAccount(to))) {
             return null;
         }
-        return setup.isServiceAccount(from) || access.admits(setup.domain(), session) || isInCall(setup, session, to)
+        return installation.isServiceAccount(from)
+                        || access.admits(installation.domain(), session)
+                        || isInCall(installation, session, to)
                 ? null
                 : REFUSAL;
     }
 
     private @Nullable JitsiInstallation installationOf(Jid to) {
         String domain = to.domain();
-        for (JitsiInstallation setup : setups.all()) {
+        for (JitsiInstallation installation : installations.all()) {
             // This cheap check rules out most stanzas, because every address of an installation is below its domain.
-            if (domain.length() > setup.domain().length() && domain.endsWith(setup.domain()) && owns(setup, to)) {
-                return setup;
+            if (domain.length() > installation.domain().length()
+                    && domain.endsWith(installation.domain())
+                    && owns(installation, to)) {
+                return installation;
             }
         }
         return null;
     }
 
-    private boolean owns(JitsiInstallation setup, Jid to) {
+    private boolean owns(JitsiInstallation installation, Jid to) {
         String domain = to.domain();
-        return setup.equals(setups.ofMeetings(domain))
-                || domain.equals(setup.breweries())
-                || domain.equals(setup.alias())
-                || setup.isServiceAccount(to)
-                || services.stream().anyMatch(service -> domain.equals(setup.service(service.label())));
+        return installation.equals(installations.ofMeetings(domain))
+                || domain.equals(installation.breweries())
+                || domain.equals(installation.alias())
+                || installation.isServiceAccount(to)
+                || services.stream().anyMatch(service -> domain.equals(installation.service(service.label())));
     }
 
     /**
@@ -65,10 +69,10 @@ record InstallationGuard(JitsiInstallations setups, List<JitsiService> services,
      * the installation. This lets a call continue that was in progress when the operator enabled tokens, without giving
      * its participants access to other rooms.
      */
-    private boolean isInCall(JitsiInstallation setup, ClientSession session, Jid to) {
-        if (to.bare() instanceof BareJid room && !setup.isServiceAccount(to)) {
+    private boolean isInCall(JitsiInstallation installation, ClientSession session, Jid to) {
+        if (to.bare() instanceof BareJid room && !installation.isServiceAccount(to)) {
             return rooms.occupant(room, session.id()) != null;
         }
-        return rooms.roomsOf(session.id()).stream().anyMatch(joined -> owns(setup, joined));
+        return rooms.roomsOf(session.id()).stream().anyMatch(joined -> owns(installation, joined));
     }
 }

@@ -53,24 +53,26 @@ public final class JitsiFeature implements Feature {
     public void install(FeatureContext context) {
         Tables tables = context.services().cluster().tables();
         Rooms rooms = muc.rooms();
-        JitsiInstallations setups = new JitsiInstallations(tables);
-        Meetings meetings = new Meetings(context, rooms, setups);
+        JitsiInstallations installations = new JitsiInstallations(tables);
+        Meetings meetings = new Meetings(context, rooms, installations);
         services.forEach(each -> each.start(meetings));
-        rooms.rules(domain -> rules(setups, domain));
+        rooms.rules(domain -> rules(installations, domain));
         TokenAccess tokens = new TokenAccess(context.services());
-        context.route().filter(new InstallationGuard(setups, services, rooms, tokens));
-        JitsiServiceDispatcher dispatcher = new JitsiServiceDispatcher(setups, rooms, services, context.router());
-        context.untilClosed(setups.follow(() -> byDomain = rules(setups, tables, rooms, tokens, dispatcher)));
-        context.markEssential(account -> setups.all().stream().anyMatch(each -> each.isServiceAccount(account)));
-        context.reserveDomains(domain -> setups.all().stream()
+        context.route().filter(new InstallationGuard(installations, services, rooms, tokens));
+        JitsiServiceDispatcher dispatcher =
+                new JitsiServiceDispatcher(installations, rooms, services, context.router());
+        context.untilClosed(
+                installations.follow(() -> byDomain = rules(installations, tables, rooms, tokens, dispatcher)));
+        context.markEssential(account -> installations.all().stream().anyMatch(each -> each.isServiceAccount(account)));
+        context.reserveDomains(domain -> installations.all().stream()
                 .anyMatch(each -> each.hasServiceAccounts(domain)
                         || (each.domain().equals(domain) && TokenSettings.of(tables, domain) != null)));
-        context.useShortResumption(account -> setups.all().stream()
+        context.useShortResumption(account -> installations.all().stream()
                 .anyMatch(each -> each.isServiceAccount(account) || each.hasParticipants(account.domain())));
-        context.discovery().identities(domain -> identities(setups.at(domain)));
-        context.serve(new FocusAlias(setups, context.services().cluster().directory(), context.router()));
+        context.discovery().identities(domain -> identities(installations.at(domain)));
+        context.serve(new FocusAlias(installations, context.services().cluster().directory(), context.router()));
         context.serve(dispatcher);
-        context.beforeBindResult(newcomer -> setups.at(newcomer.domain()) == null
+        context.beforeBindResult(newcomer -> installations.at(newcomer.domain()) == null
                 ? List.of()
                 : List.of(welcome(context.discovery().server(newcomer.domain()), newcomer)));
     }
@@ -93,45 +95,49 @@ public final class JitsiFeature implements Feature {
     }
 
     /** Returns the meeting that a room of the installation belongs to, or null. */
-    private TokenRules.@Nullable Meeting meeting(JitsiInstallation setup, BareJid room) {
+    private TokenRules.@Nullable Meeting meeting(JitsiInstallation installation, BareJid room) {
         BareJid meeting = room;
         for (JitsiService each : services) {
-            if (room.domain().equals(setup.service(each.label()))) {
+            if (room.domain().equals(installation.service(each.label()))) {
                 meeting = each.meeting(room);
             }
         }
-        if (meeting == null || !setup.hasMeetings(meeting.domain())) {
+        if (meeting == null || !installation.hasMeetings(meeting.domain())) {
             return null;
         }
-        String tenant = setup.tenant(meeting.domain());
-        return new TokenRules.Meeting(meeting, tenant.isEmpty() ? setup.domain() : tenant);
+        String tenant = installation.tenant(meeting.domain());
+        return new TokenRules.Meeting(meeting, tenant.isEmpty() ? installation.domain() : tenant);
     }
 
     private Map<String, RoomRules> rules(
-            JitsiInstallations setups,
+            JitsiInstallations installations,
             Tables tables,
             Rooms rooms,
             TokenAccess access,
             JitsiServiceDispatcher dispatcher) {
         Map<String, RoomRules> all = new HashMap<>();
-        for (JitsiInstallation setup : setups.all()) {
+        for (JitsiInstallation installation : installations.all()) {
             RoomRules tokens = new TokenRules(
-                    setup.domain(), setup::isServiceAccount, room -> meeting(setup, room), access, rooms);
+                    installation.domain(),
+                    installation::isServiceAccount,
+                    room -> meeting(installation, room),
+                    access,
+                    rooms);
             List<RoomRules> more = new ArrayList<>(List.of(tokens));
             services.forEach(each -> more.add(each.inMeetings()));
-            all.put(setup.rooms(), new MeetingRules(setup, tables, rooms, more, setup::isFocus));
-            all.put(setup.breweries(), new BreweryRules(setup));
+            all.put(installation.rooms(), new MeetingRules(installation, tables, rooms, more, installation::isFocus));
+            all.put(installation.breweries(), new BreweryRules(installation));
             for (JitsiService each : services) {
                 RoomRules own = each.ownRooms();
                 if (own != null) {
                     all.put(
-                            setup.service(each.label()),
+                            installation.service(each.label()),
                             new MeetingRules(
-                                    setup,
+                                    installation,
                                     tables,
                                     rooms,
                                     serviceRoomRules(each, own, tokens, dispatcher),
-                                    user -> !each.hasMeetings() || setup.isFocus(user)));
+                                    user -> !each.hasMeetings() || installation.isFocus(user)));
                 }
             }
         }
@@ -165,19 +171,19 @@ public final class JitsiFeature implements Feature {
         return all;
     }
 
-    private @Nullable RoomRules rules(JitsiInstallations setups, String domain) {
+    private @Nullable RoomRules rules(JitsiInstallations installations, String domain) {
         Map<String, RoomRules> now = byDomain;
         RoomRules known = now.get(domain);
-        JitsiInstallation ofTenant = known == null && !now.isEmpty() ? setups.ofMeetings(domain) : null;
+        JitsiInstallation ofTenant = known == null && !now.isEmpty() ? installations.ofMeetings(domain) : null;
         return ofTenant == null ? known : now.get(ofTenant.rooms());
     }
 
-    private List<DiscoInfo.Identity> identities(@Nullable JitsiInstallation setup) {
+    private List<DiscoInfo.Identity> identities(@Nullable JitsiInstallation installation) {
         List<DiscoInfo.Identity> all = new ArrayList<>();
         for (JitsiService each : services) {
-            if (setup != null && each.type() != null) {
+            if (installation != null && each.type() != null) {
                 all.add(new DiscoInfo.Identity(
-                        "component", Objects.requireNonNull(each.type()), setup.service(each.label())));
+                        "component", Objects.requireNonNull(each.type()), installation.service(each.label())));
             }
         }
         return all;

@@ -50,8 +50,8 @@ public final class JitsiInstallations {
     }
 
     /** Adds the write of an installation to a change. */
-    public static Change.Builder put(Change.Builder change, JitsiInstallation setup) {
-        return change.put(TABLE, setup.domain(), setup.encode());
+    public static Change.Builder put(Change.Builder change, JitsiInstallation installation) {
+        return change.put(TABLE, installation.domain(), installation.encode());
     }
 
     Collection<JitsiInstallation> all() {

@@ -23,20 +23,21 @@ final class JitsiServiceDispatcher implements DomainService {
     private static final String INFO = "http://jabber.org/protocol/disco#info";
     private static final String PING = "urn:xmpp:ping";
 
-    private final JitsiInstallations setups;
+    private final JitsiInstallations installations;
     private final Rooms rooms;
     private final List<JitsiService> services;
     private final StanzaRouter router;
 
-    JitsiServiceDispatcher(JitsiInstallations setups, Rooms rooms, List<JitsiService> services, StanzaRouter router) {
-        this.setups = setups;
+    JitsiServiceDispatcher(
+            JitsiInstallations installations, Rooms rooms, List<JitsiService> services, StanzaRouter router) {
+        this.installations = installations;
         this.rooms = rooms;
         this.services = services;
         this.router = router;
     }
 
-    private @Nullable JitsiInstallation setup(String domain) {
-        return setups.at(domain.substring(domain.indexOf('.') + 1));
+    private @Nullable JitsiInstallation installation(String domain) {
+        return installations.at(domain.substring(domain.indexOf('.') + 1));
     }
 
     private @Nullable JitsiService service(String domain) {
@@ -49,28 +50,28 @@ final class JitsiServiceDispatcher implements DomainService {
     }
 
     /** Whether a room is a meeting or a breakout room of this installation. */
-    private boolean isMeeting(JitsiInstallation setup, BareJid room) {
+    private boolean isMeeting(JitsiInstallation installation, BareJid room) {
         JitsiService service = service(room.domain());
-        return setup.equals(setups.ofMeetings(room.domain()))
-                || (service != null && service.hasMeetings() && setup.equals(setup(room.domain())));
+        return installation.equals(installations.ofMeetings(room.domain()))
+                || (service != null && service.hasMeetings() && installation.equals(installation(room.domain())));
     }
 
     @Override
     public boolean serves(String domain) {
-        return setup(domain) != null && service(domain) != null;
+        return installation(domain) != null && service(domain) != null;
     }
 
     @Override
     public void handle(Stanza stanza, Jid to, @Nullable StanzaSource source) {
-        JitsiInstallation setup = setup(to.domain());
+        JitsiInstallation installation = installation(to.domain());
         JitsiService service = service(to.domain());
-        if (!(source instanceof Endpoint sender) || setup == null || service == null) {
+        if (!(source instanceof Endpoint sender) || installation == null || service == null) {
             return;
         }
         if (stanza instanceof Iq iq && iq.isRequest()) {
             answer(iq, service, sender);
         } else if (stanza instanceof Message message && !message.isError()) {
-            message(message, setup, service, sender);
+            message(message, installation, service, sender);
         }
     }
 
@@ -92,20 +93,21 @@ final class JitsiServiceDispatcher implements DomainService {
         }
     }
 
-    private void message(Message message, JitsiInstallation setup, JitsiService service, Endpoint sender) {
+    private void message(Message message, JitsiInstallation installation, JitsiService service, Endpoint sender) {
         List<Element> content = message.content().elements();
         if (content.isEmpty()) {
             refuse(sender, message, StanzaError.of(Condition.BAD_REQUEST, "the message is empty"));
             return;
         }
         Element element = content.get(0);
-        BareJid room = room(element.attribute("room"), setup, sender);
+        BareJid room = room(element.attribute("room"), installation, sender);
         Occupant occupant = room == null ? null : rooms.occupant(room, sender.id());
         if (room == null || occupant == null) {
             refuse(sender, message, StanzaError.of(Condition.NOT_ACCEPTABLE, "you are not in a meeting"));
             return;
         }
-        service.handle(new MeetingRequest(message, element, setup, room, occupant, reply -> reply(sender, reply)));
+        service.handle(
+                new MeetingRequest(message, element, installation, room, occupant, reply -> reply(sender, reply)));
     }
 
     /**
@@ -113,21 +115,22 @@ final class JitsiServiceDispatcher implements DomainService {
      * request names is preferred, then the room in the session's URL, then any other meeting. The last case covers
      * breakout rooms, whose names differ from the one in the URL.
      */
-    private @Nullable BareJid room(@Nullable String named, JitsiInstallation setup, Endpoint sender) {
+    private @Nullable BareJid room(@Nullable String named, JitsiInstallation installation, Endpoint sender) {
         if (named != null
                 && Jid.parse(named) instanceof BareJid room
-                && isMeeting(setup, room)
+                && isMeeting(installation, room)
                 && rooms.occupant(room, sender.id()) != null) {
             return room;
         }
         if (sender instanceof ClientSession session && !session.query().room().isEmpty()) {
-            BareJid room = setup.meeting(session.query().room(), session.query().prefix());
-            if (room != null && isMeeting(setup, room) && rooms.occupant(room, sender.id()) != null) {
+            BareJid room =
+                    installation.meeting(session.query().room(), session.query().prefix());
+            if (room != null && isMeeting(installation, room) && rooms.occupant(room, sender.id()) != null) {
                 return room;
             }
         }
         return rooms.roomsOf(sender.id()).stream()
-                .filter(each -> isMeeting(setup, each))
+                .filter(each -> isMeeting(installation, each))
                 .findFirst()
                 .orElse(null);
     }

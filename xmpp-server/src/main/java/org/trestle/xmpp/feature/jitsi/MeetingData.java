@@ -55,7 +55,7 @@ public final class MeetingData {
     /** Returns the same data, with changes counting against the quota of the participant who has sent the request. */
     public MeetingData chargedTo(MeetingRequest request) {
         Occupant sender = request.sender();
-        return request.setup().isServiceAccount(sender.jid())
+        return request.installation().isServiceAccount(sender.jid())
                 ? this
                 : new MeetingData(tables, rooms, table, quota, sender.session());
     }

@@ -22,7 +22,7 @@ import org.trestle.xmpp.xml.Element;
 public record MeetingRequest(
         Message message,
         Element element,
-        JitsiInstallation setup,
+        JitsiInstallation installation,
         BareJid room,
         Occupant sender,
         Consumer<Stanza> reply) {

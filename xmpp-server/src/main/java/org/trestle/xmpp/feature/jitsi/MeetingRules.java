@@ -39,19 +39,19 @@ final class MeetingRules implements RoomRules {
     private static final String DISPLAY_NAME = "http://jitsi.org/protocol/display-name";
     private static final Pattern NICK = Pattern.compile("[a-zA-Z0-9_]+");
 
-    private final JitsiInstallation setup;
+    private final JitsiInstallation installation;
     private final Tables tables;
     private final Rooms rooms;
     private final List<RoomRules> serviceRules;
     private final Predicate<Jid> creators;
 
     MeetingRules(
-            JitsiInstallation setup,
+            JitsiInstallation installation,
             Tables tables,
             Rooms rooms,
             List<RoomRules> serviceRules,
             Predicate<Jid> creators) {
-        this.setup = setup;
+        this.installation = installation;
         this.tables = tables;
         this.rooms = rooms;
         this.serviceRules = serviceRules;
@@ -80,10 +80,10 @@ final class MeetingRules implements RoomRules {
      */
     @Override
     public @Nullable StanzaError checkNickname(BareJid room, String nick, Jid user) {
-        if (nick.equals(Jitsi.FOCUS_NICK) && !setup.isFocus(user)) {
+        if (nick.equals(Jitsi.FOCUS_NICK) && !installation.isFocus(user)) {
             return StanzaError.of(Condition.CONFLICT, "this nickname is reserved for the focus");
         }
-        if (!setup.isServiceAccount(user) && !NICK.matcher(nick).matches()) {
+        if (!installation.isServiceAccount(user) && !NICK.matcher(nick).matches()) {
             return StanzaError.of(
                     Condition.NOT_ALLOWED, "a nickname in a meeting may contain only letters, digits and _");
         }
@@ -117,12 +117,12 @@ final class MeetingRules implements RoomRules {
 
     @Override
     public boolean isServiceAccount(Jid user) {
-        return setup.isServiceAccount(user);
+        return installation.isServiceAccount(user);
     }
 
     @Override
     public boolean isRequired(Jid user) {
-        return setup.isFocus(user);
+        return installation.isFocus(user);
     }
 
     @Override

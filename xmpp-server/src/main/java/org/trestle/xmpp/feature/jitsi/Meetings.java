@@ -21,13 +21,13 @@ import org.trestle.xmpp.xml.Element;
 public final class Meetings {
     private final FeatureContext context;
     private final Rooms rooms;
-    private final JitsiInstallations setups;
+    private final JitsiInstallations installations;
     private final ParticipantQuota quota = new ParticipantQuota();
 
-    Meetings(FeatureContext context, Rooms rooms, JitsiInstallations setups) {
+    Meetings(FeatureContext context, Rooms rooms, JitsiInstallations installations) {
         this.context = context;
         this.rooms = rooms;
-        this.setups = setups;
+        this.installations = installations;
         context.untilClosed(context.services().cluster().directory().listen(quota));
     }
 
@@ -35,8 +35,8 @@ public final class Meetings {
         return rooms;
     }
 
-    public JitsiInstallations setups() {
-        return setups;
+    public JitsiInstallations installations() {
+        return installations;
     }
 
     public Timers timers() {
@@ -57,28 +57,31 @@ public final class Meetings {
     }
 
     /** Like {@link #data}, for a JSON object. */
-    public JsonData json(String name, JsonData.Listener changed) {
-        return new JsonData(data(
-                name, (room, before, after) -> changed.changed(room, JsonData.read(before), JsonData.read(after))));
+    public JsonMeetingData json(String name, JsonMeetingData.Listener changed) {
+        return new JsonMeetingData(data(
+                name,
+                (room, before, after) ->
+                        changed.changed(room, JsonMeetingData.read(before), JsonMeetingData.read(after))));
     }
 
     /**
      * Returns the installation of a meeting or of a room on a service's domain, or null if the installation has been
      * disabled.
      */
-    public @Nullable JitsiInstallation setup(BareJid room) {
-        JitsiInstallation ofMeeting = setups.ofMeetings(room.domain());
+    public @Nullable JitsiInstallation installation(BareJid room) {
+        JitsiInstallation ofMeeting = installations.ofMeetings(room.domain());
         return ofMeeting == null
-                ? setups.at(room.domain().substring(room.domain().indexOf('.') + 1))
+                ? installations.at(room.domain().substring(room.domain().indexOf('.') + 1))
                 : ofMeeting;
     }
 
     /** Builds a message from a service's domain to the real JID of an occupant. */
     public List<Stanza> message(JitsiService from, BareJid room, Occupant to, Element content) {
-        JitsiInstallation setup = setup(room);
-        return setup == null
+        JitsiInstallation installation = installation(room);
+        return installation == null
                 ? List.of()
-                : List.of(Message.of(Message.Type.NORMAL, Jid.of(setup.service(from.label())), to.jid(), content));
+                : List.of(
+                        Message.of(Message.Type.NORMAL, Jid.of(installation.service(from.label())), to.jid(), content));
     }
 
     /**

@@ -11,7 +11,7 @@
  *     then serves {@code polls.D}, also for installations that earlier releases created.
  * <li>Handle requests. Each comes with its meeting and its sender; senders outside a meeting have already been refused.
  * <li>Store the state of a meeting in one row of {@link org.trestle.xmpp.feature.jitsi.MeetingData} or
- *     {@link org.trestle.xmpp.feature.jitsi.JsonData}, which is deleted with the room. A request only changes the row.
+ *     {@link org.trestle.xmpp.feature.jitsi.JsonMeetingData}, which is deleted with the room. A request only changes the row.
  *     Each node observes the change in log order and notifies its own participants
  *     ({@link org.trestle.xmpp.feature.jitsi.Meetings#send}), so all participants see the same order and any node can
  *     fail.

@@ -41,7 +41,7 @@ final class LastActivityRecorder implements Directory.Listener {
      */
     private record Update(LastSeen seen, boolean lost) {}
 
-    private final FeatureServices site;
+    private final FeatureServices services;
     private final Map<String, Update> waiting = new ConcurrentHashMap<>();
     /** The recent final logouts on any node, kept until they are certain to be in the table. */
     private final Map<String, Instant> recentLogouts = new ConcurrentHashMap<>();
@@ -51,16 +51,16 @@ final class LastActivityRecorder implements Directory.Listener {
     private volatile boolean open = true;
     private volatile Timers.@Nullable Timer timer;
 
-    LastActivityRecorder(FeatureServices site) {
-        this.site = site;
-        this.dropped = site.registry().counter("xmpp.last.dropped");
-        this.monitor = new TaskMonitor("last-activity", site.registry());
+    LastActivityRecorder(FeatureServices services) {
+        this.services = services;
+        this.dropped = services.registry().counter("xmpp.last.dropped");
+        this.monitor = new TaskMonitor("last-activity", services.registry());
         arm();
     }
 
     @Override
     public void bound(Binding binding) {
-        if (binding.node().equals(site.cluster().self())) {
+        if (binding.node().equals(services.cluster().self())) {
             enqueue(binding.account(), new Update(new LastSeen(now(), null), false));
         }
     }
@@ -68,17 +68,18 @@ final class LastActivityRecorder implements Directory.Listener {
     @Override
     public void unbound(Binding binding, Directory.Cause cause) {
         boolean lost = cause == Directory.Cause.NODE_LOST;
-        boolean last = site.cluster().directory().bindings(binding.account()).isEmpty();
+        boolean last =
+                services.cluster().directory().bindings(binding.account()).isEmpty();
         if (last && (recentLogouts.size() < MAX_PENDING_ACCOUNTS || recentLogouts.containsKey(binding.account()))) {
             recentLogouts.put(binding.account(), now());
         }
-        if (last && (lost || binding.node().equals(site.cluster().self()))) {
+        if (last && (lost || binding.node().equals(services.cluster().self()))) {
             enqueue(binding.account(), new Update(new LastSeen(null, now()), lost));
         }
     }
 
     private Instant now() {
-        return site.timers().now();
+        return services.timers().now();
     }
 
     private void enqueue(String account, Update update) {
@@ -90,7 +91,7 @@ final class LastActivityRecorder implements Directory.Listener {
     }
 
     private void arm() {
-        timer = site.timers().after(PERIOD, () -> {
+        timer = services.timers().after(PERIOD, () -> {
             if (open) {
                 write();
                 Instant old = now().minus(LOCAL_RETENTION);
@@ -101,18 +102,20 @@ final class LastActivityRecorder implements Directory.Listener {
     }
 
     private void write() {
-        if (waiting.isEmpty() || !site.cluster().serving()) {
+        if (waiting.isEmpty() || !services.cluster().serving()) {
             return;
         }
-        boolean leads = site.cluster().status().role() == NodeRole.LEADER;
+        boolean leads = services.cluster().status().role() == NodeRole.LEADER;
         Map<String, Update> batch = new ConcurrentHashMap<>();
         Change.Builder change = Change.of();
         for (String account : List.copyOf(waiting.keySet())) {
             Update update = waiting.remove(account);
-            if (update == null || (update.lost && !leads) || !site.accounts().exists(account)) {
+            if (update == null
+                    || (update.lost && !leads)
+                    || !services.accounts().exists(account)) {
                 continue;
             }
-            LastSeen.of(site.cluster().tables(), account).merge(update.seen).write(change, account);
+            LastSeen.of(services.cluster().tables(), account).merge(update.seen).write(change, account);
             batch.put(account, update);
             if (batch.size() == MAX_BATCH_ACCOUNTS) {
                 break;
@@ -121,7 +124,7 @@ final class LastActivityRecorder implements Directory.Listener {
         if (batch.isEmpty()) {
             monitor.succeeded();
         } else {
-            monitor.watch(site.cluster().tables().commit(change.build())).whenComplete((done, failed) -> {
+            monitor.watch(services.cluster().tables().commit(change.build())).whenComplete((done, failed) -> {
                 if (failed != null) {
                     batch.forEach((account, old) ->
                             waiting.merge(account, old, (now, same) -> new Update(old.seen.merge(now.seen), now.lost)));
@@ -137,7 +140,7 @@ final class LastActivityRecorder implements Directory.Listener {
     @Nullable
     Instant logout(String account) {
         Instant seen = recentLogouts.get(account);
-        return seen == null ? LastSeen.of(site.cluster().tables(), account).logout() : seen;
+        return seen == null ? LastSeen.of(services.cluster().tables(), account).logout() : seen;
     }
 
     /** Returns the number of accounts that wait to be committed. */

@@ -36,10 +36,10 @@ public final class LastFeature implements Feature {
 
     @Override
     public void install(FeatureContext context) {
-        FeatureServices site = context.services();
-        long began = site.timers().nanos();
-        LastActivityRecorder recorder = new LastActivityRecorder(site);
-        Subscription subscription = site.cluster().directory().listen(recorder);
+        FeatureServices services = context.services();
+        long startNanos = services.timers().nanos();
+        LastActivityRecorder recorder = new LastActivityRecorder(services);
+        Subscription subscription = services.cluster().directory().listen(recorder);
         context.untilClosed(() -> {
             subscription.close();
             recorder.close();
@@ -51,9 +51,9 @@ public final class LastFeature implements Feature {
                 "query",
                 NAMESPACE,
                 Scope.SERVER,
-                request -> answer(request, Duration.ofNanos(site.timers().nanos() - began)));
+                request -> answer(request, Duration.ofNanos(services.timers().nanos() - startNanos)));
         for (Scope scope : List.of(Scope.ACCOUNT, Scope.SUBSCRIBER)) {
-            context.iq(Iq.Type.GET, "query", NAMESPACE, scope, request -> account(site, recorder, request));
+            context.iq(Iq.Type.GET, "query", NAMESPACE, scope, request -> account(services, recorder, request));
         }
         context.route().filter((stanza, source) -> isUnauthorized(context, stanza) ? FORBIDDEN : null);
         context.iq(
@@ -79,14 +79,14 @@ public final class LastFeature implements Feature {
                 && !context.presence().get().isSubscriber(to.bareJid(), from);
     }
 
-    private static void account(FeatureServices site, LastActivityRecorder recorder, IqRequest request) {
+    private static void account(FeatureServices services, LastActivityRecorder recorder, IqRequest request) {
         Jid account = request.iq().to();
         String jid = account == null ? "" : account.toString();
         Instant logout = recorder.logout(jid);
-        if (!site.cluster().directory().bindings(jid).isEmpty()) {
+        if (!services.cluster().directory().bindings(jid).isEmpty()) {
             answer(request, Duration.ZERO);
         } else if (logout != null) {
-            answer(request, Duration.between(logout, site.timers().now()));
+            answer(request, Duration.between(logout, services.timers().now()));
         } else {
             request.refuse(StanzaError.of(Condition.SERVICE_UNAVAILABLE, "no logout of this account is known"));
         }

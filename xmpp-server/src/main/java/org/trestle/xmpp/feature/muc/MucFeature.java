@@ -72,19 +72,23 @@ public final class MucFeature implements Feature {
                 new RoomServices(cluster.tables(), context.services().domains());
         RoomStore store =
                 new RoomStore(cluster.tables(), timers, context.services().registry());
-        FeatureServices site = context.services();
-        RoomCostModel costModel = new RoomCostModel(cluster.tables(), store, site.priorities());
+        FeatureServices featureServices = context.services();
+        RoomCostModel costModel = new RoomCostModel(cluster.tables(), store, featureServices.priorities());
         RoomLedger ledger = new RoomLedger(cluster.tables(), store, costModel);
-        RoomQuota quota = new RoomQuota(cluster, store, costModel, ledger, site.registry());
+        RoomQuota quota = new RoomQuota(cluster, store, costModel, ledger, featureServices.registry());
         store.limits(new RoomLimits(cluster.tables(), store, quota));
         RoomLog log = new RaftRoomLog(cluster.tables(), store);
         RoomWriter writer = new RoomWriter(log, quota);
-        RoomCleanup cleanup = new RoomCleanup(site, store, ledger, writer);
+        RoomCleanup cleanup = new RoomCleanup(featureServices, store, ledger, writer);
         RoomBatcher deliveries = new RoomBatcher(timers::nanos, Runnable::run);
         RoomBroadcaster broadcaster =
                 new RoomBroadcaster(store, context.services().endpoints(), context.route(), deliveries);
         RoomCommitter committer = new RoomCommitter(
-                log, router, new RoomBatcher(timers::nanos, log::batch), writer, new RoomBacklog(site.registry()));
+                log,
+                router,
+                new RoomBatcher(timers::nanos, log::batch),
+                writer,
+                new RoomBacklog(featureServices.registry()));
         ReservedNicknames names = new ReservedNicknames(cluster.tables());
         RoomPresenceHandler presenceHandler = new RoomPresenceHandler(store, names);
         List<RoomExtension> extensions = new CopyOnWriteArrayList<>();
@@ -94,8 +98,8 @@ public final class MucFeature implements Feature {
                 presenceHandler,
                 extensions,
                 timers,
-                new TaskMonitor("room-destruction", site.registry()));
-        JoinScheduler joins = new JoinScheduler(store, deliveries, timers, site.registry());
+                new TaskMonitor("room-destruction", featureServices.registry()));
+        JoinScheduler joins = new JoinScheduler(store, deliveries, timers, featureServices.registry());
         RoomStanzaDispatcher requests =
                 new RoomStanzaDispatcher(store, extensions, committer, joins, presenceHandler, names, router, timers);
         context.serve(new DomainService() {
@@ -110,7 +114,7 @@ public final class MucFeature implements Feature {
             }
         });
         context.discovery()
-                .items(asked -> services.of(asked).stream()
+                .items(queriedDomain -> services.of(queriedDomain).stream()
                         .map(domain -> new DiscoInfo.Item(domain, null, "Rooms"))
                         .toList());
 
@@ -124,8 +128,10 @@ public final class MucFeature implements Feature {
         context.untilClosed(ledger.follow());
         context.untilClosed(quota.follow());
         context.untilClosed(cleanup::close);
-        quota.onPressure(new RoomMemoryReclaimer(site, store, ledger, quota, presenceHandler, writer)::reclaim);
-        StaleOccupantCleaner occupantCleaner = new StaleOccupantCleaner(site, store, presenceHandler, writer, cleanup);
+        quota.onPressure(
+                new RoomMemoryReclaimer(featureServices, store, ledger, quota, presenceHandler, writer)::reclaim);
+        StaleOccupantCleaner occupantCleaner =
+                new StaleOccupantCleaner(featureServices, store, presenceHandler, writer, cleanup);
         context.untilClosed(occupantCleaner.start());
         context.untilClosed(services.follow(occupantCleaner::serviceDisabled));
     }

@@ -136,9 +136,9 @@ public final class Rooms {
         return known != null && known.config().membersOnly();
     }
 
-    public Affiliation affiliation(BareJid room, Jid who) {
+    public Affiliation affiliation(BareJid room, Jid userJid) {
         Room known = store.at(room).room();
-        return known == null ? Affiliation.NONE : known.affiliation(who);
+        return known == null ? Affiliation.NONE : known.affiliation(userJid);
     }
 
     /** Returns the subject, or an empty string if there is none. */
@@ -169,11 +169,11 @@ public final class Rooms {
     }
 
     /** Broadcasts a notification in the name of an occupant. */
-    public CompletionStage<Boolean> broadcast(BareJid room, Occupant who, Element content) {
+    public CompletionStage<Boolean> broadcast(BareJid room, Occupant userJid, Element content) {
         return change(
                 room,
                 (live, known, change) ->
-                        store.publish(change, live, List.of(RoomEvent.notification(known, who, content))));
+                        store.publish(change, live, List.of(RoomEvent.notification(known, userJid, content))));
     }
 
     /** Changes the subject of a room. */

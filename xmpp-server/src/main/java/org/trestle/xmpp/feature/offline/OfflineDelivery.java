@@ -286,12 +286,12 @@ final class OfflineDelivery implements Directory.Listener {
         }
         // The message is flagged as a copy, because copies are not rerouted when a session ends. The message stays in
         // the store until the client has confirmed it.
-        boolean taken =
+        boolean accepted =
                 session.deliver(kept.delivered(), null, true, null, StanzaOrigin.none()) == Endpoint.Delivery.ACCEPTED;
-        if (taken) {
+        if (accepted) {
             delivered.increment();
         }
-        return taken;
+        return accepted;
     }
 
     /** Handles the client's response to a ping. Runs on its event loop. */

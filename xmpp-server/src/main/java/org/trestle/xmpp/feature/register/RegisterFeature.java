@@ -47,16 +47,16 @@ public final class RegisterFeature implements Feature {
 
     @Override
     public void install(FeatureContext context) {
-        FeatureServices site = context.services();
-        NewAccounts newAccounts = new NewAccounts(site);
+        FeatureServices services = context.services();
+        NewAccounts newAccounts = new NewAccounts(services);
         context.disco(NAMESPACE, Scope.SERVER);
         context.advertise(
                 Stage.BEFORE_LOGIN,
-                () -> isOpen(site) ? Element.of("register", STREAM_FEATURE).build() : null);
+                () -> isOpen(services) ? Element.of("register", STREAM_FEATURE).build() : null);
         context.preAuthIq(
                 "query",
                 NAMESPACE,
-                (domain, request, peer) -> isOpen(site) && !context.isReserved(domain)
+                (domain, request, peer) -> isOpen(services) && !context.isReserved(domain)
                         ? newAccounts.answer(domain, request, peer)
                         : CompletableFuture.completedFuture(refusal(
                                 request,
@@ -65,33 +65,33 @@ public final class RegisterFeature implements Feature {
                                         "only the operator of this server can create accounts"))));
         // A request without a recipient is addressed to the sender's own account.
         for (Scope scope : List.of(Scope.SERVER, Scope.ACCOUNT)) {
-            context.iq(Iq.Type.GET, "query", NAMESPACE, scope, request -> show(site, request));
-            context.iq(Iq.Type.SET, "query", NAMESPACE, scope, request -> change(site, request));
+            context.iq(Iq.Type.GET, "query", NAMESPACE, scope, request -> show(services, request));
+            context.iq(Iq.Type.SET, "query", NAMESPACE, scope, request -> change(services, request));
         }
     }
 
-    private static boolean isOpen(FeatureServices site) {
-        return Setting.REGISTRATION.get(site.cluster().tables()) != null;
+    private static boolean isOpen(FeatureServices services) {
+        return Setting.REGISTRATION.get(services.cluster().tables()) != null;
     }
 
     /** Returns the requester's account if it is a local one. Otherwise refuses the request and returns null. */
-    private static @Nullable Jid account(FeatureServices site, IqRequest request) {
+    private static @Nullable Jid account(FeatureServices services, IqRequest request) {
         Jid from = request.iq().from();
         Jid account = from == null ? null : from.bare();
-        if (account == null || account.local() == null || !site.domains().test(account.domain())) {
+        if (account == null || account.local() == null || !services.domains().test(account.domain())) {
             request.refuse(
                     StanzaError.of(Condition.NOT_ALLOWED, "only users of this server have an account to change"));
             return null;
         }
-        if (!site.accounts().exists(account.toString())) {
+        if (!services.accounts().exists(account.toString())) {
             request.refuse(StanzaError.of(Condition.REGISTRATION_REQUIRED));
             return null;
         }
         return account;
     }
 
-    private static void show(FeatureServices site, IqRequest request) {
-        Jid account = account(site, request);
+    private static void show(FeatureServices services, IqRequest request) {
+        Jid account = account(services, request);
         if (account != null) {
             request.answer(Element.of("query", NAMESPACE)
                     .child("registered")
@@ -101,16 +101,16 @@ public final class RegisterFeature implements Feature {
         }
     }
 
-    private static void change(FeatureServices site, IqRequest request) {
-        Jid account = account(site, request);
+    private static void change(FeatureServices services, IqRequest request) {
+        Jid account = account(services, request);
         Element query = request.element();
         if (account == null) {
             return;
         }
         if (query.child("remove", NAMESPACE) == null) {
-            password(site.accounts(), account, request);
+            password(services.accounts(), account, request);
         } else if (query.children().size() == 1) {
-            remove(site, account.toString(), request);
+            remove(services, account.toString(), request);
         } else {
             request.refuse(StanzaError.of(
                     Condition.BAD_REQUEST, "a request to remove the account must contain only 'remove'"));
@@ -121,14 +121,14 @@ public final class RegisterFeature implements Feature {
      * Removes the requester's account. First commits that the account expires now, then responds, and then deletes the
      * account, which closes its streams. The response is therefore reliable even if this node fails in between.
      */
-    private static void remove(FeatureServices site, String account, IqRequest request) {
-        site.accounts().expireAt(account, site.timers().now()).whenComplete((done, failed) -> {
+    private static void remove(FeatureServices services, String account, IqRequest request) {
+        services.accounts().expireAt(account, services.timers().now()).whenComplete((done, failed) -> {
             if (failed != null) {
                 request.refuse(toStanzaError(failed));
                 return;
             }
             request.answer();
-            site.accounts().del(account).whenComplete((gone, later) -> {
+            services.accounts().del(account).whenComplete((gone, later) -> {
                 if (later != null) {
                     LOG.debug(
                             "cannot delete account {} now; it will be deleted as an expired account: {}",
@@ -160,7 +160,7 @@ public final class RegisterFeature implements Feature {
     private static boolean isOwn(String username, Jid account) {
         try {
             return Prepared.username(username).equals(account.local());
-        } catch (IllegalArgumentException none) {
+        } catch (IllegalArgumentException failure) {
             return false;
         }
     }
@@ -195,12 +195,12 @@ public final class RegisterFeature implements Feature {
 
     /** Registers accounts for unauthenticated clients. */
     private static final class NewAccounts {
-        private final FeatureServices site;
+        private final FeatureServices services;
         private final RegistrationRateLimiter rate;
 
-        private NewAccounts(FeatureServices site) {
-            this.site = site;
-            this.rate = new RegistrationRateLimiter(site.timers());
+        private NewAccounts(FeatureServices services) {
+            this.services = services;
+            this.rate = new RegistrationRateLimiter(services.timers());
         }
 
         private CompletionStage<Stanza> answer(String domain, Iq request, InetAddress peer) {
@@ -225,10 +225,10 @@ public final class RegisterFeature implements Feature {
                 return done(refusal(
                         request, StanzaError.of(Condition.NOT_ACCEPTABLE, String.valueOf(illegal.getMessage()))));
             }
-            if (site.accounts().exists(jid)) {
+            if (services.accounts().exists(jid)) {
                 return done(refusal(request, StanzaError.of(Condition.CONFLICT, "this name is taken")));
             }
-            if (!site.cluster().tables().admits(Resource.STATE_ACCOUNTS, Priority.ANONYMOUS)) {
+            if (!services.cluster().tables().admits(Resource.STATE_ACCOUNTS, Priority.ANONYMOUS)) {
                 return done(refusal(
                         request,
                         StanzaError.of(
@@ -236,7 +236,7 @@ public final class RegisterFeature implements Feature {
                                 "the server has no memory left for new accounts; ask its operator")));
             }
             if (!rate.allows(peer)) {
-                site.registry()
+                services.registry()
                         .counter("xmpp.registration.refused", "why", "rate")
                         .increment();
                 return done(refusal(
@@ -245,7 +245,7 @@ public final class RegisterFeature implements Feature {
                                 Condition.RESOURCE_CONSTRAINT,
                                 "too many accounts were registered from your address; try again in an hour")));
             }
-            return site.accounts()
+            return services.accounts()
                     .add(jid, password, false)
                     .<Stanza>thenApply(account -> request.result())
                     .exceptionally(failed -> refusal(request, toStanzaError(failed)));

@@ -22,7 +22,7 @@ final class RegistrationRateLimiter {
      */
     static final int MAX_ADDRESSES = 10_000;
 
-    private record Count(long since, int made) {}
+    private record Count(long since, int registrations) {}
 
     private final Timers timers;
     private final Map<String, Count> counts = new ConcurrentHashMap<>();
@@ -46,8 +46,8 @@ final class RegistrationRateLimiter {
                 new Count(now, 1),
                 (before, first) -> expired(before, now)
                         ? first
-                        : new Count(before.since, Math.min(before.made, MAX_PER_ADDRESS) + 1));
-        return count.made <= MAX_PER_ADDRESS;
+                        : new Count(before.since, Math.min(before.registrations, MAX_PER_ADDRESS) + 1));
+        return count.registrations <= MAX_PER_ADDRESS;
     }
 
     private static boolean expired(Count count, long now) {

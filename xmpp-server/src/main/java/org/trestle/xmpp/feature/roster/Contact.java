@@ -57,7 +57,7 @@ record Contact(
         return now == approved ? this : new Contact(jid, listed, name, groups, state, now, request);
     }
 
-    Contact asking(SubscriptionContent content) {
+    Contact withRequest(SubscriptionContent content) {
         return new Contact(jid, listed, name, groups, state.withIn(true), approved, content);
     }
 

@@ -27,10 +27,10 @@ final class DeletedRosterHandler {
     private final LocalDomains domains;
     private final RosterStore rosters;
 
-    DeletedRosterHandler(FeatureServices site, RosterStore rosters) {
-        this.cluster = site.cluster();
-        this.timers = site.timers();
-        this.domains = site.domains();
+    DeletedRosterHandler(FeatureServices services, RosterStore rosters) {
+        this.cluster = services.cluster();
+        this.timers = services.timers();
+        this.domains = services.domains();
         this.rosters = rosters;
     }
 

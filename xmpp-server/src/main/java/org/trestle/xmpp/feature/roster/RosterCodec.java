@@ -101,7 +101,7 @@ final class RosterCodec {
             }
             if (in.available() > 0) {
                 contacts.replaceAll((jid, contact) ->
-                        contact.state().in() ? contact.asking(named(in, contact.request())) : contact);
+                        contact.state().in() ? contact.withRequest(named(in, contact.request())) : contact);
                 notices.replaceAll(
                         notice -> new Roster.Notice(notice.type(), notice.from(), named(in, notice.content())));
             }
@@ -133,8 +133,8 @@ final class RosterCodec {
             String lang = text(in);
             Payload content = before == null ? Payload.EMPTY : before.content();
             return new SubscriptionContent(id.isEmpty() ? null : id, lang.isEmpty() ? null : lang, content);
-        } catch (IOException cut) {
-            throw new UncheckedIOException(cut);
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
         }
     }
 

@@ -1,6 +1,6 @@
 package org.trestle.xmpp.feature.roster;
 
-import org.trestle.xmpp.feature.AccountsOnly;
+import org.trestle.xmpp.feature.AccountsOnlyIqHandler;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureInfo;
@@ -28,22 +28,27 @@ public final class RosterFeature implements Feature {
 
     @Override
     public void install(FeatureContext context) {
-        FeatureServices site = context.services();
-        RosterMeters meters = new RosterMeters(site.registry());
+        FeatureServices services = context.services();
+        RosterMeters meters = new RosterMeters(services.registry());
         RosterLimits limits = RosterLimits.DEFAULT;
-        RosterStore rosters = new RosterStore(site.cluster().tables(), limits, meters);
-        RosterRequestHandler requests = new RosterRequestHandler(site, context.router(), rosters, limits, meters);
+        RosterStore rosters = new RosterStore(services.cluster().tables(), limits, meters);
+        RosterRequestHandler requests = new RosterRequestHandler(services, context.router(), rosters, limits, meters);
         context.iq(Iq.Type.GET, "query", NAMESPACE, Scope.ACCOUNT, requests::get);
-        context.iq(Iq.Type.SET, "query", NAMESPACE, Scope.ACCOUNT, new AccountsOnly(site.accounts(), requests::set));
+        context.iq(
+                Iq.Type.SET,
+                "query",
+                NAMESPACE,
+                Scope.ACCOUNT,
+                new AccountsOnlyIqHandler(services.accounts(), requests::set));
         context.disco(NAMESPACE, Scope.SERVER);
         context.rosters(account -> RosterRequestHandler.listed(rosters.of(account), null));
         context.advertise(FeatureContext.Stage.AFTER_LOGIN, () -> VERSIONING);
         context.advertise(FeatureContext.Stage.AFTER_LOGIN, () -> PRE_APPROVAL);
-        RosterNotifier changes = new RosterNotifier(site, context.router(), rosters, meters);
-        SubscriptionRules rules = new SubscriptionRules(site, context.router(), rosters, limits, meters, changes);
+        RosterNotifier changes = new RosterNotifier(services, context.router(), rosters, meters);
+        SubscriptionRules rules = new SubscriptionRules(services, context.router(), rosters, limits, meters, changes);
         context.presence(rules, rules::inbound);
-        DeletedRosterHandler ended = new DeletedRosterHandler(site, rosters);
-        context.untilClosed(site.cluster().tables().watch(RosterStore.TABLE, ended::changed));
-        context.untilClosed(site.cluster().tables().watch(RosterStore.TABLE, changes::changed));
+        DeletedRosterHandler ended = new DeletedRosterHandler(services, rosters);
+        context.untilClosed(services.cluster().tables().watch(RosterStore.TABLE, ended::changed));
+        context.untilClosed(services.cluster().tables().watch(RosterStore.TABLE, changes::changed));
     }
 }

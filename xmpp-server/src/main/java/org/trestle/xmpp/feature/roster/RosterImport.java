@@ -36,15 +36,15 @@ public final class RosterImport {
      * @return the reason for each removed account
      */
     public Map<BareJid, String> withoutCrowded(Map<BareJid, Set<BareJid>> wanted) {
-        Map<BareJid, String> why = new LinkedHashMap<>();
-        List<BareJid> crowded = new ArrayList<>(wanted.keySet());
-        crowded.removeIf(account -> refusal(account, wanted) == null);
-        crowded.sort(Comparator.comparingInt(
+        Map<BareJid, String> reasons = new LinkedHashMap<>();
+        List<BareJid> candidates = new ArrayList<>(wanted.keySet());
+        candidates.removeIf(account -> refusal(account, wanted) == null);
+        candidates.sort(Comparator.comparingInt(
                 account -> -wanted.getOrDefault(account, Set.of()).size()));
-        for (BareJid account : crowded) {
+        for (BareJid account : candidates) {
             String refusal = refusal(account, wanted);
             if (refusal != null) {
-                why.put(account, refusal);
+                reasons.put(account, refusal);
                 for (BareJid contact : wanted.getOrDefault(account, Set.of())) {
                     wanted.getOrDefault(contact, new HashSet<>()).remove(account);
                 }
@@ -52,7 +52,7 @@ public final class RosterImport {
             }
         }
         wanted.values().removeIf(Set::isEmpty);
-        return why;
+        return reasons;
     }
 
     private @Nullable String refusal(BareJid account, Map<BareJid, Set<BareJid>> wanted) {
@@ -79,7 +79,7 @@ public final class RosterImport {
         return rosters.change(
                         account,
                         null,
-                        (mine, none) -> new RosterUpdate(with(mine, contacts), none, false, List.of(), null))
+                        (ownRoster, none) -> new RosterUpdate(with(ownRoster, contacts), none, false, List.of(), null))
                 .thenApply(draft -> draft.refusal() == null);
     }
 }

@@ -42,9 +42,9 @@ final class RosterNotifier {
     private final RosterStore rosters;
     private final RosterMeters meters;
 
-    RosterNotifier(FeatureServices site, StanzaRouter router, RosterStore rosters, RosterMeters meters) {
-        this.directory = site.cluster().directory();
-        this.endpoints = site.endpoints();
+    RosterNotifier(FeatureServices services, StanzaRouter router, RosterStore rosters, RosterMeters meters) {
+        this.directory = services.cluster().directory();
+        this.endpoints = services.endpoints();
         this.router = router;
         this.rosters = rosters;
         this.meters = meters;

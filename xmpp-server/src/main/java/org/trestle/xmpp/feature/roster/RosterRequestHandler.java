@@ -20,15 +20,19 @@ import org.trestle.xmpp.xml.Element;
 
 /** Handles clients' roster requests (RFC 6121 2.2 to 2.5), with the errors of 2.3.3 and 2.5.3. */
 final class RosterRequestHandler {
-    private final FeatureServices site;
+    private final FeatureServices services;
     private final StanzaRouter router;
     private final RosterStore rosters;
     private final RosterLimits limits;
     private final RosterMeters meters;
 
     RosterRequestHandler(
-            FeatureServices site, StanzaRouter router, RosterStore rosters, RosterLimits limits, RosterMeters meters) {
-        this.site = site;
+            FeatureServices services,
+            StanzaRouter router,
+            RosterStore rosters,
+            RosterLimits limits,
+            RosterMeters meters) {
+        this.services = services;
         this.router = router;
         this.rosters = rosters;
         this.limits = limits;
@@ -40,8 +44,8 @@ final class RosterRequestHandler {
     }
 
     private @Nullable ClientSession session(FullJid jid) {
-        Binding binding = site.cluster().directory().binding(jid.bareJid().toString(), jid.resource());
-        return binding != null && site.endpoints().get(binding.session()) instanceof ClientSession session
+        Binding binding = services.cluster().directory().binding(jid.bareJid().toString(), jid.resource());
+        return binding != null && services.endpoints().get(binding.session()) instanceof ClientSession session
                 ? session
                 : null;
     }
@@ -114,7 +118,8 @@ final class RosterRequestHandler {
         change(
                 request,
                 null,
-                (mine, none) -> RosterUpdate.of(mine.with(mine.contact(contact).listed(name, groups)), none));
+                (ownRoster, none) -> RosterUpdate.of(
+                        ownRoster.with(ownRoster.contact(contact).listed(name, groups)), none));
     }
 
     private @Nullable StanzaError refusal(@Nullable String name, List<String> groups) {
@@ -147,19 +152,24 @@ final class RosterRequestHandler {
 
     /** Removes an item, which cancels the subscriptions in both directions (RFC 6121 2.5). */
     private void remove(IqRequest request, BareJid account, Jid contact) {
-        BareJid other = contact instanceof BareJid bare && site.domains().test(bare.domain()) && !bare.equals(account)
-                ? bare
-                : null;
-        change(request, other, (mine, theirs) -> removed(account, contact, other != null, mine, theirs));
+        BareJid other =
+                contact instanceof BareJid bare && services.domains().test(bare.domain()) && !bare.equals(account)
+                        ? bare
+                        : null;
+        change(
+                request,
+                other,
+                (ownRoster, contactRoster) -> removed(account, contact, other != null, ownRoster, contactRoster));
     }
 
-    private static RosterUpdate removed(BareJid account, Jid jid, boolean here, Roster mine, Roster theirs) {
-        Contact contact = mine.contact(jid);
+    private static RosterUpdate removed(
+            BareJid account, Jid jid, boolean here, Roster ownRoster, Roster contactRoster) {
+        Contact contact = ownRoster.contact(jid);
         if (!contact.listed()) {
             return RosterUpdate.refused(StanzaError.of(Condition.ITEM_NOT_FOUND));
         }
         SubscriptionState state = contact.state();
-        Roster others = theirs;
+        Roster others = contactRoster;
         List<Presence> onward = new ArrayList<>(2);
         List<Presence.Type> ends = new ArrayList<>(2);
         if (state.to() || state.out()) {
@@ -176,7 +186,7 @@ final class RosterRequestHandler {
                 onward.add(Presence.of(end, account, jid));
             }
         }
-        return new RosterUpdate(mine.with(Contact.unknown(jid)), others, false, onward, null);
+        return new RosterUpdate(ownRoster.with(Contact.unknown(jid)), others, false, onward, null);
     }
 
     private void change(IqRequest request, @Nullable BareJid other, RosterStore.Plan plan) {

@@ -124,10 +124,10 @@ final class RosterStore {
 
     private CompletionStage<RosterUpdate> attempt(
             BareJid acting, @Nullable BareJid other, Plan plan, Committer committer, int number) {
-        Row mine = tables.get(TABLE, acting.toString());
-        Row theirs = other == null ? null : tables.get(TABLE, other.toString());
-        VersionedRoster decoded = mine == null ? NONE : decoded(acting, mine);
-        VersionedRoster others = theirs == null || other == null ? NONE : decoded(other, theirs);
+        Row actingRow = tables.get(TABLE, acting.toString());
+        Row otherRow = other == null ? null : tables.get(TABLE, other.toString());
+        VersionedRoster decoded = actingRow == null ? NONE : decoded(acting, actingRow);
+        VersionedRoster others = otherRow == null || other == null ? NONE : decoded(other, otherRow);
         if (decoded == null || others == null) {
             return refused(StanzaError.of(Condition.INTERNAL_SERVER_ERROR, "the roster cannot be read"));
         }
@@ -195,11 +195,11 @@ final class RosterStore {
         return null;
     }
 
-    private StanzaError limitExceeded(RosterMeters.Limit limit, String most) {
+    private StanzaError limitExceeded(RosterMeters.Limit limit, String limitText) {
         meters.refused(limit);
         return StanzaError.of(
                 Condition.RESOURCE_CONSTRAINT,
-                "a roster holds at most " + most + ": add fewer contacts, or remove some");
+                "a roster holds at most " + limitText + ": add fewer contacts, or remove some");
     }
 
     private interface Retry {

@@ -9,7 +9,7 @@ import org.trestle.cluster.api.Directory;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
-import org.trestle.xmpp.feature.AccountsOnly;
+import org.trestle.xmpp.feature.AccountsOnlyIqHandler;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
@@ -38,15 +38,15 @@ final class SubscriptionRules implements PresenceRules {
     private final RosterNotifier changes;
 
     SubscriptionRules(
-            FeatureServices site,
+            FeatureServices services,
             StanzaRouter router,
             RosterStore rosters,
             RosterLimits limits,
             RosterMeters meters,
             RosterNotifier changes) {
-        this.directory = site.cluster().directory();
-        this.accounts = site.accounts();
-        this.domains = site.domains();
+        this.directory = services.cluster().directory();
+        this.accounts = services.accounts();
+        this.domains = services.domains();
         this.router = router;
         this.rosters = rosters;
         this.limits = limits;
@@ -131,13 +131,15 @@ final class SubscriptionRules implements PresenceRules {
         BareJid other = isAccount(to) ? (BareJid) to : null;
         Presence stamped = sent.withFrom(account);
         if (accounts.isTemporary(account.toString())) {
-            refuse(session, stamped, AccountsOnly.REFUSAL);
+            refuse(session, stamped, AccountsOnlyIqHandler.REFUSAL);
             return;
         }
         Object turn = new Object();
         session.pauseReading(turn);
-        CompletionStage<RosterUpdate> changed =
-                rosters.change(session, other, (mine, theirs) -> sent(stamped, account, to, other, mine, theirs));
+        CompletionStage<RosterUpdate> changed = rosters.change(
+                session,
+                other,
+                (ownRoster, contactRoster) -> sent(stamped, account, to, other, ownRoster, contactRoster));
         session.pending(stamped, changed);
         session.deferAckUntil(changed.whenComplete((draft, failed) -> session.runLater(() -> {
             session.resumeReading(turn);
@@ -150,29 +152,29 @@ final class SubscriptionRules implements PresenceRules {
         })));
     }
 
-    private static void refuse(ClientSession session, Presence sent, StanzaError why) {
-        Stanza error = why.error(sent);
+    private static void refuse(ClientSession session, Presence sent, StanzaError stanzaError) {
+        Stanza error = stanzaError.error(sent);
         if (error != null) {
             session.deliver(error.withTo(session.address()), null);
         }
     }
 
     private RosterUpdate sent(
-            Presence stanza, BareJid account, Jid to, @Nullable BareJid other, Roster mine, Roster theirs) {
+            Presence stanza, BareJid account, Jid to, @Nullable BareJid other, Roster ownRoster, Roster contactRoster) {
         Presence.Type type = stanza.type();
-        SubscriptionTransitions.Step step = SubscriptionTransitions.outbound(mine.contact(to), type);
-        Roster own = mine.with(step.contact());
+        SubscriptionTransitions.Step step = SubscriptionTransitions.outbound(ownRoster.contact(to), type);
+        Roster own = ownRoster.with(step.contact());
         if (!step.forwarded()) {
-            return RosterUpdate.of(own, theirs);
+            return RosterUpdate.of(own, contactRoster);
         }
         if (other == null) {
-            return new RosterUpdate(own, theirs, false, List.of(stanza), null);
+            return new RosterUpdate(own, contactRoster, false, List.of(stanza), null);
         }
         if (!exists(other)) {
-            return RosterUpdate.of(own, theirs);
+            return RosterUpdate.of(own, contactRoster);
         }
         SubscriptionTransitions.Received received =
-                SubscriptionTransitions.received(theirs, account, type, storedContent(stanza));
+                SubscriptionTransitions.received(contactRoster, account, type, storedContent(stanza));
         if (received.answer() != null) {
             own = SubscriptionTransitions.received(own, to, received.answer(), SubscriptionContent.NOTHING)
                     .roster();
@@ -230,11 +232,11 @@ final class SubscriptionRules implements PresenceRules {
         return true;
     }
 
-    private void onward(RosterUpdate draft, Presence asked, @Nullable StanzaSource sender) {
+    private void onward(RosterUpdate draft, Presence request, @Nullable StanzaSource sender) {
         if (sender instanceof Endpoint endpoint) {
             endpoint.onLoop(() -> {
                 draft.onward().forEach(stanza -> router.route(stanza, null));
-                Stanza error = draft.refusal() == null ? null : draft.refusal().error(asked);
+                Stanza error = draft.refusal() == null ? null : draft.refusal().error(request);
                 if (error != null) {
                     router.route(error, null);
                 }

@@ -86,6 +86,6 @@ final class SubscriptionTransitions {
         if (contact.approved()) {
             return new Step(contact.approved(false).with(state.withFrom(true)), false, Presence.Type.SUBSCRIBED);
         }
-        return state.in() ? new Step(contact, false, null) : new Step(contact.asking(content), true, null);
+        return state.in() ? new Step(contact, false, null) : new Step(contact.withRequest(content), true, null);
     }
 }

@@ -61,8 +61,8 @@ public final class StanzaIdFeature implements Feature, RouteHooks.Stamper {
     }
 
     private static Message stamped(Message message, BareJid account, ObjIntConsumer<byte[]> id) {
-        boolean taken = message.type() == Message.Type.NORMAL || message.type() == Message.Type.CHAT;
-        return !taken || isMarked(message.content(), account)
+        boolean needsId = message.type() == Message.Type.NORMAL || message.type() == Message.Type.CHAT;
+        return !needsId || isMarked(message.content(), account)
                 ? message
                 : with(message, appended(message.content(), account, id));
     }

@@ -39,9 +39,9 @@ public final class RouteMeters {
         counter(outcomes, outcome).increment();
     }
 
-    public void dropped(StanzaDropReason why) {
+    public void dropped(StanzaDropReason reason) {
         count(RouteOutcome.DROPPED);
-        counter(drops, why).increment();
+        counter(drops, reason).increment();
     }
 
     public void bounced(StanzaError.Condition condition) {

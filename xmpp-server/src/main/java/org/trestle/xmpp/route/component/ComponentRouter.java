@@ -24,7 +24,7 @@ import org.trestle.xmpp.route.bus.Frame;
 import org.trestle.xmpp.route.bus.FrameCodec;
 import org.trestle.xmpp.route.bus.RemoteSource;
 import org.trestle.xmpp.route.bus.RouteMeters;
-import org.trestle.xmpp.route.delivery.RouterParts;
+import org.trestle.xmpp.route.delivery.RouterDependencies;
 import org.trestle.xmpp.route.delivery.StanzaBouncer;
 import org.trestle.xmpp.route.delivery.StanzaDispatcher;
 import org.trestle.xmpp.stanza.Stanza;
@@ -47,7 +47,7 @@ public final class ComponentRouter implements ComponentDelivery, Directory.Liste
 
     /** @param onUnknownOutcome handles a stanza whose delivery outcome cannot be determined */
     public ComponentRouter(
-            RouterParts parts,
+            RouterDependencies parts,
             BusLink link,
             StanzaDispatcher delivery,
             StanzaBouncer bounces,

@@ -50,17 +50,20 @@ public final class PresenceTracker implements Directory.Listener {
     private final Set<PresenceOrigin> unverified = ConcurrentHashMap.newKeySet();
     private BiConsumer<Endpoint, Presence> unavailableSender = (endpoint, presence) -> {};
 
-    public PresenceTracker(RouterParts parts, BusLink link, RouteMeters meters) {
-        this.self = parts.cluster()::self;
-        this.directory = parts.cluster().directory();
-        this.tables = parts.cluster().tables();
-        this.domains = parts.domains();
-        this.endpoints = parts.endpoints();
+    public PresenceTracker(RouterDependencies dependencies, BusLink link, RouteMeters meters) {
+        this.self = dependencies.cluster()::self;
+        this.directory = dependencies.cluster().directory();
+        this.tables = dependencies.cluster().tables();
+        this.domains = dependencies.domains();
+        this.endpoints = dependencies.endpoints();
         this.link = link;
         this.meters = meters;
         this.ledger = new PresenceLedger(
-                parts.limits().maxTrackedPresences(),
-                new Budget(Resource.PRESENCE_TRACKING, parts.limits().memory().presence(), parts.registry()));
+                dependencies.limits().maxTrackedPresences(),
+                new Budget(
+                        Resource.PRESENCE_TRACKING,
+                        dependencies.limits().memory().presence(),
+                        dependencies.registry()));
     }
 
     public void setUnavailableSender(BiConsumer<Endpoint, Presence> unavailableSender) {

@@ -21,10 +21,10 @@ public final class RemoteBackpressure {
     private final Directory directory;
     private final Endpoints endpoints;
 
-    public RemoteBackpressure(RouterParts parts) {
-        this.self = parts.cluster()::self;
-        this.directory = parts.cluster().directory();
-        this.endpoints = parts.endpoints();
+    public RemoteBackpressure(RouterDependencies dependencies) {
+        this.self = dependencies.cluster()::self;
+        this.directory = dependencies.cluster().directory();
+        this.endpoints = dependencies.endpoints();
     }
 
     /**

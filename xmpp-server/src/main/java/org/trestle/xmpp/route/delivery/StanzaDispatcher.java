@@ -44,22 +44,22 @@ public final class StanzaDispatcher {
     private final Rerouter reroute;
 
     public StanzaDispatcher(
-            RouterParts parts,
+            RouterDependencies dependencies,
             FailoverBuffer failoverBuffer,
             BusLink link,
             PresenceTracker presenceTracker,
             StanzaBouncer bounces,
             RouteMeters meters,
             Rerouter reroute) {
-        this.self = parts.cluster()::self;
-        this.directory = parts.cluster().directory();
-        this.endpoints = parts.endpoints();
+        this.self = dependencies.cluster()::self;
+        this.directory = dependencies.cluster().directory();
+        this.endpoints = dependencies.endpoints();
         this.failoverBuffer = failoverBuffer;
         this.link = link;
         this.presenceTracker = presenceTracker;
         this.bounces = bounces;
         this.meters = meters;
-        this.priorities = parts.priorities();
+        this.priorities = dependencies.priorities();
         this.reroute = reroute;
     }
 

@@ -42,7 +42,7 @@ final class ResourceBinder {
     private final SessionSettings settings;
     private final SessionLivenessProbe livenessProbe;
     private final Predicate<BareJid> isInfrastructure;
-    private final RandomNames names = new RandomNames();
+    private final RandomIdGenerator names = new RandomIdGenerator();
 
     /** @param isInfrastructure see {@link StreamFeatures#isInfrastructure} */
     ResourceBinder(

@@ -7,7 +7,7 @@ import java.net.InetSocketAddress;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.trestle.net.Admission;
-import org.trestle.net.TlsOrPlain;
+import org.trestle.net.OptionalTlsDetector;
 import org.trestle.net.Transports;
 import org.trestle.net.admission.Handshake;
 import org.trestle.net.admission.HandshakeGate;
@@ -90,7 +90,7 @@ public final class ClientListener {
                 stream -> new ClientProtocol(stream, host, settings, admission));
         if (!connection.protocolDetected()) {
             pipeline.addLast(new DirectTlsAdmission(() -> admission.request(handler.stream(), false)));
-            pipeline.addLast(new TlsOrPlain(() -> tls.handler(null), plain -> {}));
+            pipeline.addLast(new OptionalTlsDetector(() -> tls.handler(null), plain -> {}));
         }
         pipeline.addLast(handler);
         return handler.stream();

@@ -6,7 +6,7 @@ import java.net.InetSocketAddress;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.trestle.net.Admission;
-import org.trestle.net.TlsOrPlain;
+import org.trestle.net.OptionalTlsDetector;
 import org.trestle.net.Transports;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.peer.ProxyProtocol;
@@ -83,7 +83,7 @@ public final class ComponentListener {
         connection
                 .channel()
                 .pipeline()
-                .addLast(new TlsOrPlain(() -> tls.handler(null), plain -> {
+                .addLast(new OptionalTlsDetector(() -> tls.handler(null), plain -> {
                     if (!settings.allowsPlainFrom(peer)) {
                         host.logins()
                                 .refused(

@@ -18,7 +18,7 @@ public final class ChannelMigration {
         channel.eventLoop()
                 .execute(() -> channel.deregister()
                         .addListener(left -> target.register(channel)
-                                .addListener(there -> target.execute(() -> moved.complete(null)))));
+                                .addListener(ignored -> target.execute(() -> moved.complete(null)))));
         return moved;
     }
 }

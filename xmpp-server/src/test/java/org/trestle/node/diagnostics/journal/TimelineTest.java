@@ -21,7 +21,7 @@ final class TimelineTest {
     private static final String ONE = "1f00000000000001";
     private static final String TWO = "2f00000000000002";
 
-    private final JournalStore book = new JournalStore();
+    private final JournalStore store = new JournalStore();
 
     private static TermEntry term(int number, String leader, int second, @Nullable Integer gapMillis) {
         return new TermEntry(
@@ -39,7 +39,7 @@ final class TimelineTest {
     }
 
     private TermSummary first() {
-        return new Timeline(book.all()).summaries(Instant.MIN, 9).get(1);
+        return new Timeline(store.all()).summaries(Instant.MIN, 9).get(1);
     }
 
     @Test
@@ -61,10 +61,10 @@ final class TimelineTest {
 
     @Test
     void aKilledLeadersTermEndsAtItsLastContact() {
-        book.add(term(7, ONE, -60, null));
-        book.add(term(8, TWO, 0, 143));
-        book.add(end(ONE, 5, -143, NodeDownReason.SILENT));
-        book.add(end(ONE, 5, -140, NodeDownReason.KILLED));
+        store.add(term(7, ONE, -60, null));
+        store.add(term(8, TWO, 0, 143));
+        store.add(end(ONE, 5, -143, NodeDownReason.SILENT));
+        store.add(end(ONE, 5, -140, NodeDownReason.KILLED));
         assertEquals(
                 new TermSummary(
                         term(7, ONE, -60, null),
@@ -77,51 +77,51 @@ final class TimelineTest {
 
     @Test
     void aLeaderThatKeepsRunningTransferredLeadershipOrWasLate() {
-        book.add(term(7, ONE, -60, null));
-        book.add(term(8, TWO, 0, 20));
-        book.add(end(ONE, 5, 600_000, NodeDownReason.KILLED)); // much later
-        assertEquals(EndReason.LATE, first().why());
-        book.add(new TermEntry(8, TWO, "xmpp2", THEN, "xmpp1", Duration.ofMillis(31), EndReason.HANDED_OVER));
-        assertEquals(EndReason.HANDED_OVER, first().why());
+        store.add(term(7, ONE, -60, null));
+        store.add(term(8, TWO, 0, 20));
+        store.add(end(ONE, 5, 600_000, NodeDownReason.KILLED)); // much later
+        assertEquals(EndReason.LATE, first().reason());
+        store.add(new TermEntry(8, TWO, "xmpp2", THEN, "xmpp1", Duration.ofMillis(31), EndReason.HANDED_OVER));
+        assertEquals(EndReason.HANDED_OVER, first().reason());
         assertEquals(Duration.ofMillis(31), first().gap(), "the former leader knows the leaderless gap");
     }
 
     @Test
     void afterAPowerFailureTheLastActivityGivesTheTime() {
-        book.add(term(7, ONE, -60, null));
-        book.add(term(8, TWO, 900, null));
-        book.add(end(ONE, 5, -1000, NodeDownReason.KILLED));
-        assertEquals(EndReason.KILLED, first().why());
+        store.add(term(7, ONE, -60, null));
+        store.add(term(8, TWO, 900, null));
+        store.add(end(ONE, 5, -1000, NodeDownReason.KILLED));
+        assertEquals(EndReason.KILLED, first().reason());
         assertEquals(Duration.ofSeconds(901), first().gap());
     }
 
     @Test
     void aDeadNodeThatIsRemovedLaterIsStillReportedAsKilled() {
-        book.add(end(ONE, 5, 0, NodeDownReason.KILLED));
-        book.add(end(ONE, 5, 90_000, NodeDownReason.REMOVED));
-        assertEquals(List.of(end(ONE, 5, 0, NodeDownReason.KILLED)), book.all());
+        store.add(end(ONE, 5, 0, NodeDownReason.KILLED));
+        store.add(end(ONE, 5, 90_000, NodeDownReason.REMOVED));
+        assertEquals(List.of(end(ONE, 5, 0, NodeDownReason.KILLED)), store.all());
     }
 
     @Test
     void aBriefOutageIsReportedAsOneKill() {
-        book.add(term(7, ONE, -60, null));
-        book.add(new EpochEntry(TWO, "xmpp2", 5, THEN, null, null));
-        book.add(new EpochEntry(TWO, "xmpp2", 9, THEN.plusSeconds(1), null, null));
-        book.add(end(TWO, 5, 60_000, NodeDownReason.KILLED)); // recorded by the node itself after its restart
-        book.add(end(TWO, 9, 67_000, NodeDownReason.SILENT));
+        store.add(term(7, ONE, -60, null));
+        store.add(new EpochEntry(TWO, "xmpp2", 5, THEN, null, null));
+        store.add(new EpochEntry(TWO, "xmpp2", 9, THEN.plusSeconds(1), null, null));
+        store.add(end(TWO, 5, 60_000, NodeDownReason.KILLED)); // recorded by the node itself after its restart
+        store.add(end(TWO, 9, 67_000, NodeDownReason.SILENT));
         List<Timeline.Event> events =
-                new Timeline(book.all()).summaries(Instant.MIN, 9).get(0).events();
+                new Timeline(store.all()).summaries(Instant.MIN, 9).get(0).events();
         assertEquals(
                 List.of("node-new " + THEN, "node-lost " + THEN.plusSeconds(67)),
-                events.stream().map(event -> event.what() + " " + event.at()).toList());
+                events.stream().map(event -> event.type() + " " + event.at()).toList());
     }
 
     @Test
     void theOldestEntryIsEvicted() {
         for (int i = 1; i <= 3 * JournalStore.MAX_ENTRIES; i++) {
-            book.add(term(i, ONE, i, null));
+            store.add(term(i, ONE, i, null));
         }
-        List<JournalEntry> kept = book.all();
+        List<JournalEntry> kept = store.all();
         assertTrue(
                 kept.size() >= JournalStore.MAX_ENTRIES && kept.size() < 2 * JournalStore.MAX_ENTRIES,
                 () -> kept.size() + " are kept");

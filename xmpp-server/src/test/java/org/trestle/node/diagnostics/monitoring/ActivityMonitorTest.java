@@ -40,12 +40,12 @@ final class ActivityMonitorTest {
     private final LocalTables tables = new LocalTables();
     private final FakeNodeRpc far = new FakeNodeRpc(Map.of());
     private final Member two = new Member(TWO, far);
-    private final FakeWatch second = watch(two);
+    private final FakeActivityMonitor second = watch(two);
     private Member one = new Member(ONE, new FakeNodeRpc(Map.of(TWO, far)));
-    private final FakeWatch first = watch(one);
+    private final FakeActivityMonitor first = watch(one);
 
-    private FakeWatch watch(Cluster cluster) {
-        return new FakeWatch(
+    private FakeActivityMonitor watch(Cluster cluster) {
+        return new FakeActivityMonitor(
                 cluster,
                 new BridgeLocations(
                         cluster,
@@ -53,7 +53,7 @@ final class ActivityMonitorTest {
                         new SharedSettings(tables)));
     }
 
-    private static void hour(FakeWatch node, int logins) {
+    private static void hour(FakeActivityMonitor node, int logins) {
         for (int i = 0; i < 400; i++) {
             node.count(logins);
             node.watch.sample();
@@ -123,11 +123,11 @@ final class ActivityMonitorTest {
     /** A member of the two-node cluster. It implements only the methods that this test needs. */
     private final class Member implements Cluster {
         private final NodeId self;
-        private final NodeRpc questions;
+        private final NodeRpc rpc;
 
-        Member(NodeId self, NodeRpc questions) {
+        Member(NodeId self, NodeRpc rpc) {
             this.self = self;
-            this.questions = questions;
+            this.rpc = rpc;
         }
 
         @Override
@@ -137,7 +137,7 @@ final class ActivityMonitorTest {
 
         @Override
         public NodeRpc rpc() {
-            return questions;
+            return rpc;
         }
 
         @Override

@@ -24,12 +24,12 @@ public final class FakeProbe {
                 () -> 0);
     }
 
-    /** @param shut the ports that refuse connections, each with its error */
-    public static PortProbe doors(PortProbe.Parts parts, Map<Integer, String> shut) {
+    /** @param blocked the ports that refuse connections, each with its error */
+    public static PortProbe portProbe(PortProbe.Parts parts, Map<Integer, String> blocked) {
         return new PortProbe(
                 parts,
                 places -> places.stream()
-                        .filter(place -> shut.containsKey(place.getPort()))
-                        .collect(Collectors.toMap(place -> place, place -> shut.get(place.getPort()))));
+                        .filter(place -> blocked.containsKey(place.getPort()))
+                        .collect(Collectors.toMap(place -> place, place -> blocked.get(place.getPort()))));
     }
 }

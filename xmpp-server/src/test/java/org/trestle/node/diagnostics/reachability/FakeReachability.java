@@ -48,7 +48,7 @@ public final class FakeReachability {
     public FakeReachability(Cluster cluster, NodeConfig node, Supplier<List<String>> domains) {
         self = cluster.self();
         traffic.exclude(() -> Set.of(address(relayHost)));
-        store = new EvidenceStore(new EvidenceStore.Parts(
+        store = new EvidenceStore(new EvidenceStore.Dependencies(
                 cluster,
                 node,
                 null,

@@ -31,7 +31,7 @@ final class AdminAuthenticatorTest {
     private static final String OTHER = "http://evil.example";
 
     private final ExecutorService threads = Executors.newFixedThreadPool(50);
-    private TestAdminAccounts people;
+    private TestAdminAccounts adminAccounts;
     private TestHttpServer listener;
 
     /** Serves {@code /private}, which returns the name of the authenticated caller. */
@@ -43,7 +43,7 @@ final class AdminAuthenticatorTest {
 
         @Override
         public CompletionStage<HttpAnswer> answer(HttpRequest request) {
-            return people.administrators.authorize(
+            return adminAccounts.administrators.authorize(
                     request,
                     request.method().equals("GET") ? ConsoleCommand.Permission.LOOK : ConsoleCommand.Permission.CHANGE,
                     caller -> HttpRoute.now(HttpAnswer.of(HttpResponseStatus.OK, "text/plain", caller.name())));
@@ -52,15 +52,15 @@ final class AdminAuthenticatorTest {
 
     @BeforeEach
     void open() throws Exception {
-        people = new TestAdminAccounts();
-        listener = new TestHttpServer(new LoginRoute(people.administrators), new Private());
+        adminAccounts = new TestAdminAccounts();
+        listener = new TestHttpServer(new LoginRoute(adminAccounts.administrators), new Private());
     }
 
     @AfterEach
     void close() {
         threads.shutdownNow();
         listener.close();
-        people.close();
+        adminAccounts.close();
     }
 
     private int basic(String nameAndPassword) throws Exception {
@@ -90,7 +90,9 @@ final class AdminAuthenticatorTest {
         assertEquals(
                 401, listener.get("/private", "Authorization", "Bearer abc").statusCode());
         assertEquals(401, listener.get("/private", "Authorization", "Basic *").statusCode());
-        assertTrue(people.journal.contains("127.0.0.1 admin@example.com wrong-password"), people.journal::toString);
+        assertTrue(
+                adminAccounts.journal.contains("127.0.0.1 admin@example.com wrong-password"),
+                adminAccounts.journal::toString);
     }
 
     @Test
@@ -162,7 +164,9 @@ final class AdminAuthenticatorTest {
         String[] shown = {"Cookie", "theme=dark; " + cookie.split(";")[0]};
         assertEquals("admin@example.com", listener.get("/private", shown).body());
         assertEquals(answer.body(), listener.get("/api/login", shown).body());
-        assertTrue(people.journal.contains("127.0.0.1 admin@example.com logged in"), people.journal::toString);
+        assertTrue(
+                adminAccounts.journal.contains("127.0.0.1 admin@example.com logged in"),
+                adminAccounts.journal::toString);
     }
 
     @Test
@@ -175,11 +179,12 @@ final class AdminAuthenticatorTest {
         assertEquals(401, listener.get("/private", "Cookie", first).statusCode());
 
         String second = logIn();
-        people.now = people.now.plus(Duration.ofHours(12));
+        adminAccounts.now = adminAccounts.now.plus(Duration.ofHours(12));
         assertEquals(401, listener.get("/private", "Cookie", second).statusCode());
 
         String third = logIn();
-        people.accounts
+        adminAccounts
+                .accounts
                 .passwd("admin@example.com", "secret")
                 .toCompletableFuture()
                 .get(20, TimeUnit.SECONDS);
@@ -187,7 +192,11 @@ final class AdminAuthenticatorTest {
 
         String fourth = logIn();
         assertEquals(200, listener.get("/private", "Cookie", fourth).statusCode());
-        people.accounts.admin("admin@example.com", false).toCompletableFuture().get(20, TimeUnit.SECONDS);
+        adminAccounts
+                .accounts
+                .admin("admin@example.com", false)
+                .toCompletableFuture()
+                .get(20, TimeUnit.SECONDS);
         assertEquals(401, listener.get("/private", "Cookie", fourth).statusCode());
     }
 
@@ -273,7 +282,7 @@ final class AdminAuthenticatorTest {
     @Test
     void reportsUncommittedLogout() throws Exception {
         String cookie = logIn();
-        people.tables.refuse("no quorum");
+        adminAccounts.tables.refuse("no quorum");
         HttpResponse<String> answer = listener.post("/api/logout", "", "Cookie", cookie, "X-Trestle", "1");
         assertEquals(503, answer.statusCode());
         assertTrue(answer.body().contains("this browser is logged out"), answer.body());
@@ -287,9 +296,9 @@ final class AdminAuthenticatorTest {
 
     @Test
     void operatorAccountsAreLimitedToTheirRole() throws Exception {
-        people.operator("Ops", Operator.Role.ADMIN);
-        people.operator("eyes", Operator.Role.AUDIT);
-        people.operator("script", Operator.Role.API);
+        adminAccounts.operator("Ops", Operator.Role.ADMIN);
+        adminAccounts.operator("eyes", Operator.Role.AUDIT);
+        adminAccounts.operator("script", Operator.Role.API);
         for (String name : List.of("ops", "eyes", "script")) {
             String[] shown = {"Authorization", TestAdminAccounts.basic(name + ":secret")};
             assertEquals(name, listener.get("/private", shown).body());
@@ -305,8 +314,10 @@ final class AdminAuthenticatorTest {
         }
         assertEquals(401, basic("ops:wrong"));
         assertEquals(401, basic("ops@example.com:secret"));
-        assertTrue(people.journal.contains("127.0.0.1 ops wrong-password"), people.journal::toString);
-        assertTrue(people.journal.contains("127.0.0.1 ops@example.com no-account"), people.journal::toString);
+        assertTrue(adminAccounts.journal.contains("127.0.0.1 ops wrong-password"), adminAccounts.journal::toString);
+        assertTrue(
+                adminAccounts.journal.contains("127.0.0.1 ops@example.com no-account"),
+                adminAccounts.journal::toString);
     }
 
     @Test
@@ -314,7 +325,8 @@ final class AdminAuthenticatorTest {
         assertEquals(
                 "admin@example.com",
                 listener.get("/private", TestAdminAccounts.ADMIN).body());
-        people.operators
+        adminAccounts
+                .operators
                 .add("admin", Operator.Role.AUDIT, "other")
                 .toCompletableFuture()
                 .get(20, TimeUnit.SECONDS);
@@ -329,16 +341,16 @@ final class AdminAuthenticatorTest {
 
     @Test
     void aSessionEndsWithItsAccount() throws Exception {
-        people.operator("ops", Operator.Role.ADMIN);
+        adminAccounts.operator("ops", Operator.Role.ADMIN);
         String cookie = cookieOf(listener.post("/api/login", "user=ops&password=secret"));
         assertEquals("ops", listener.get("/private", "Cookie", cookie).body());
-        people.operators.passwd("ops", "secret").toCompletableFuture().get(20, TimeUnit.SECONDS);
+        adminAccounts.operators.passwd("ops", "secret").toCompletableFuture().get(20, TimeUnit.SECONDS);
         assertEquals(401, listener.get("/private", "Cookie", cookie).statusCode());
 
         cookie = cookieOf(listener.post("/api/login", "user=ops&password=secret"));
-        people.operators.del("ops").toCompletableFuture().get(20, TimeUnit.SECONDS);
+        adminAccounts.operators.del("ops").toCompletableFuture().get(20, TimeUnit.SECONDS);
         assertEquals(401, listener.get("/private", "Cookie", cookie).statusCode());
-        people.operator("ops", Operator.Role.AUDIT);
+        adminAccounts.operator("ops", Operator.Role.AUDIT);
         assertEquals(
                 401,
                 listener.get("/private", "Cookie", cookie).statusCode(),
@@ -351,13 +363,13 @@ final class AdminAuthenticatorTest {
 
     @Test
     void loginWithoutQuorumIsReportedAsLocal() throws Exception {
-        people.serving = false;
+        adminAccounts.serving = false;
         HttpResponse<String> answer = listener.post("/api/login", "user=admin&password=secret");
         assertTrue(answer.body().contains("you are logged in on this node only"), answer.body());
         assertEquals(200, listener.get("/private", "Cookie", cookieOf(answer)).statusCode());
         assertEquals(
                 List.of(),
-                people.tables.rows(WebSessionStore.TABLE),
+                adminAccounts.tables.rows(WebSessionStore.TABLE),
                 "a session that cannot be committed is not queued");
     }
 }

@@ -52,7 +52,7 @@ public final class TestAdminAccounts implements AutoCloseable, LoginListener {
                 new ClientCertificates(List.of(), List.of(), () -> now),
                 LoginRateLimiter.standard(),
                 random);
-        administrators = new AdminAuthenticator(new AdminAuthenticator.Parts(
+        administrators = new AdminAuthenticator(new AdminAuthenticator.Dependencies(
                 tables,
                 () -> serving,
                 mechanisms,

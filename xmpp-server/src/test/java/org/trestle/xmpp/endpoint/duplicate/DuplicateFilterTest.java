@@ -18,8 +18,8 @@ final class DuplicateFilterTest {
     void eachNumberIsNewOnce() {
         Random random = new Random(7);
         for (int start : new int[] {1, Integer.MAX_VALUE - 100, -100}) {
-            DuplicateFilter heard = new DuplicateFilter();
-            Set<Integer> had = new HashSet<>();
+            DuplicateFilter filter = new DuplicateFilter();
+            Set<Integer> seen = new HashSet<>();
             int highest = start;
             for (int i = 0; i < 5_000; i++) {
                 int number = highest + random.nextInt(70) - 60;
@@ -27,7 +27,7 @@ final class DuplicateFilterTest {
                     continue;
                 }
                 boolean isOld = highest - number > 64;
-                assertEquals(!isOld && had.add(number), heard.isNew("s", number), () -> "number " + number);
+                assertEquals(!isOld && seen.add(number), filter.isNew("s", number), () -> "number " + number);
                 highest = number - highest > 0 ? number : highest;
             }
         }
@@ -35,12 +35,12 @@ final class DuplicateFilterTest {
 
     @Test
     void sendersAreTrackedSeparatelyAcrossSerialization() {
-        DuplicateFilter heard = new DuplicateFilter();
-        assertTrue(heard.isNew("a", 7));
-        assertTrue(heard.isNew("b", 7));
-        assertTrue(heard.isNew("a", 9));
+        DuplicateFilter filter = new DuplicateFilter();
+        assertTrue(filter.isNew("a", 7));
+        assertTrue(filter.isNew("b", 7));
+        assertTrue(filter.isNew("a", 9));
         ByteBuf out = Unpooled.buffer();
-        heard.write(out);
+        filter.write(out);
         DuplicateFilter next = DuplicateFilter.read(out);
         assertFalse(out.isReadable());
         assertFalse(next.isNew("a", 7));

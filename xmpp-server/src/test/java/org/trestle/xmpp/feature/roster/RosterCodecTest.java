@@ -27,7 +27,7 @@ final class RosterCodecTest {
                 .with(Contact.unknown(Jid.of("a@b"))
                         .listed("\u00c4\ud83d\ude42", List.of("g", "h"))
                         .with(SubscriptionState.BOTH))
-                .with(Contact.unknown(Jid.of("c@d")).approved(true).asking(HELLO))
+                .with(Contact.unknown(Jid.of("c@d")).approved(true).withRequest(HELLO))
                 .with(new Roster.Notice(Presence.Type.UNSUBSCRIBED, Jid.of("e@f"), HELLO));
         assertEquals(BYTES, HexFormat.of().formatHex(RosterCodec.encode(roster)));
         assertEquals(List.copyOf(roster.contacts()), List.copyOf(read(BYTES).contacts()));

@@ -178,7 +178,7 @@ final class SubscriptionTransitionsTest {
                             state.to() ? "Näme " + state : null,
                             List.of("a", "ü").subList(0, state.ordinal() % 3))
                     .with(state);
-            roster = roster.with(state.in() ? one.asking(HELLO) : one);
+            roster = roster.with(state.in() ? one.withRequest(HELLO) : one);
         }
         roster = roster.with(SubscriptionTransitions.inbound(Contact.unknown(JULIET), Type.SUBSCRIBE, HELLO)
                 .contact());
@@ -193,7 +193,7 @@ final class SubscriptionTransitionsTest {
     void aRosterWithoutIdsAndLanguagesIsRead() {
         SubscriptionContent bare = new SubscriptionContent(null, null, HELLO.content());
         Roster roster = Roster.EMPTY
-                .with(Contact.unknown(JULIET).asking(bare))
+                .with(Contact.unknown(JULIET).withRequest(bare))
                 .with(new Roster.Notice(Presence.Type.SUBSCRIBE, JULIET, bare));
         byte[] now = RosterCodec.encode(roster);
         Roster read = RosterCodec.decode(Arrays.copyOf(now, now.length - 2 * 2 * Short.BYTES));

@@ -40,9 +40,11 @@ record AlarmNotification(Event event, String id, Alarm alarm, String node, Insta
 
     /** Returns the subject, which is a single line regardless of the alarm's content. */
     String subject() {
-        String words = TerminalEscaper.of(alarm.description());
+        String description = TerminalEscaper.of(alarm.description());
         return "[Trestle] " + event.word
-                + (words.length() > MAX_SUBJECT_CHARS ? words.substring(0, MAX_SUBJECT_CHARS) + "…" : words);
+                + (description.length() > MAX_SUBJECT_CHARS
+                        ? description.substring(0, MAX_SUBJECT_CHARS) + "…"
+                        : description);
     }
 
     String text() {

@@ -79,9 +79,9 @@ public final class AlarmNotifier implements AutoCloseable {
     private static Executor thread() {
         ThreadPoolExecutor one = new ThreadPoolExecutor(
                 1, 1, 10, TimeUnit.SECONDS, new ArrayBlockingQueue<>(MAX_QUEUED_NOTIFICATIONS), task -> {
-                    Thread made = new Thread(task, "alarms-out");
-                    made.setDaemon(true);
-                    return made;
+                    Thread newThread = new Thread(task, "alarms-out");
+                    newThread.setDaemon(true);
+                    return newThread;
                 });
         one.allowCoreThreadTimeOut(true);
         return one;
@@ -126,8 +126,8 @@ public final class AlarmNotifier implements AutoCloseable {
         Map<String, Row> recorded =
                 cluster.tables().rows(TABLE).stream().collect(Collectors.toMap(Row::key, row -> row));
         for (ActiveAlarm each : active) {
-            boolean lasts = each.age().compareTo(config.debounce()) >= 0;
-            if (lasts
+            boolean isPersistent = each.age().compareTo(config.debounce()) >= 0;
+            if (isPersistent
                     && !recorded.containsKey(each.id())
                     && !each.alarm().type().equals(Alarm.QUORUM_LOST)) {
                 commit(
@@ -141,7 +141,7 @@ public final class AlarmNotifier implements AutoCloseable {
         for (Row row : recorded.values()) {
             if (active.stream().anyMatch(each -> each.id().equals(row.key())) || !isResponsibleFor(row)) {
                 clearedSince.remove(row.key());
-            } else if (lasted(clearedSince.computeIfAbsent(row.key(), fresh -> timers.now()))) {
+            } else if (hasPersisted(clearedSince.computeIfAbsent(row.key(), fresh -> timers.now()))) {
                 commit(
                         Change.of().delete(TABLE, row.key(), row.version()).build(),
                         notice(AlarmNotification.Event.ENDED, row.key(), alarm(row)));
@@ -168,13 +168,13 @@ public final class AlarmNotifier implements AutoCloseable {
         }
         if (quorumLossReported && cluster.serving()) {
             quorumLossReported = false;
-            Alarm back =
+            Alarm cleared =
                     new Alarm(Alarm.QUORUM_LOST, "", "none", node + " has regained quorum and accepts connections", "");
-            sender.send(notice(AlarmNotification.Event.ENDED, Alarm.QUORUM_LOST, back));
+            sender.send(notice(AlarmNotification.Event.ENDED, Alarm.QUORUM_LOST, cleared));
         }
     }
 
-    private boolean lasted(Instant since) {
+    private boolean hasPersisted(Instant since) {
         return !timers.now().isBefore(since.plus(config.debounce()));
     }
 

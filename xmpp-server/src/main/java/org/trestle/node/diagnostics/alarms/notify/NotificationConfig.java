@@ -116,7 +116,7 @@ public record NotificationConfig(
         try {
             new InternetAddress(text, true).validate();
             return text.indexOf('@') > 0 && text.chars().noneMatch(Character::isISOControl);
-        } catch (AddressException wrong) {
+        } catch (AddressException failure) {
             return false;
         }
     }
@@ -132,7 +132,7 @@ public record NotificationConfig(
             URI parsed = URI.create(url);
             WebhookUrl.of(parsed); // Validates the URL.
             return new Webhook(parsed, bundle, secret);
-        } catch (IllegalArgumentException wrong) {
+        } catch (IllegalArgumentException failure) {
             throw options.invalid(
                     "trestle.alarms.webhook.url",
                     "a URL, such as https://chat.example.com/hooks/1 or https://user:password@chat.example.com/hook, "

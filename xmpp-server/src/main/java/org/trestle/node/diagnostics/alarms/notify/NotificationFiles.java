@@ -20,9 +20,9 @@ import org.trestle.node.shell.ConsoleException;
 final class NotificationFiles {
     private NotificationFiles() {}
 
-    static String secret(Path file, String what) throws IOException {
+    static String secret(Path file, String subject) throws IOException {
         try {
-            return SecretFileParser.of(read(file), what, file.toString());
+            return SecretFileParser.of(read(file), subject, file.toString());
         } catch (ConsoleException unusable) {
             throw new IOException(unusable.getMessage(), unusable);
         }

@@ -45,14 +45,14 @@ record WebhookChannel(Webhook config) implements NotificationChannel {
                 out.write(body);
             }
             status = connection.getResponseCode();
-        } catch (HttpRetryException challenged) {
-            status = challenged.responseCode();
+        } catch (HttpRetryException exception) {
+            status = exception.responseCode();
         } catch (UnknownHostException unknown) {
             throw new IOException("the host name " + url.host() + " cannot be resolved", unknown);
         } catch (ConnectException unreachable) {
             throw new IOException("cannot connect to " + url.target().getAuthority(), unreachable);
-        } catch (SocketTimeoutException late) {
-            throw new IOException("the server did not respond within " + TIMEOUT.toSeconds() + " s", late);
+        } catch (SocketTimeoutException failure) {
+            throw new IOException("the server did not respond within " + TIMEOUT.toSeconds() + " s", failure);
         } catch (SSLException refused) {
             throw new IOException(
                     Objects.requireNonNullElse(ServerTrust.explanation(refused), refused.getMessage()), refused);

@@ -11,7 +11,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.xmpp.feature.jitsi.Jitsi;
 import org.trestle.xmpp.feature.jitsi.JitsiService;
 import org.trestle.xmpp.feature.jitsi.Json;
-import org.trestle.xmpp.feature.jitsi.JsonData;
+import org.trestle.xmpp.feature.jitsi.JsonMeetingData;
 import org.trestle.xmpp.feature.jitsi.MeetingRequest;
 import org.trestle.xmpp.feature.jitsi.Meetings;
 import org.trestle.xmpp.feature.jitsi.metadata.RoomMetadataService;
@@ -32,7 +32,7 @@ public final class AvModerationService implements JitsiService {
 
     private final RoomMetadataService metadata;
     private @Nullable Meetings meetings;
-    private @Nullable JsonData data;
+    private @Nullable JsonMeetingData data;
 
     public AvModerationService(RoomMetadataService metadata) {
         this.metadata = metadata;
@@ -54,17 +54,17 @@ public final class AvModerationService implements JitsiService {
         data = all.json("av-moderation", this::changed);
         all.rooms().listen(new RoomListener() {
             @Override
-            public void onJoined(BareJid room, Occupant who, boolean isHere) {
+            public void onJoined(BareJid room, Occupant participant, boolean isHere) {
                 if (isHere) {
-                    sendState(room, who);
+                    sendState(room, participant);
                 }
-                onPresenceChanged(room, who, isHere);
+                onPresenceChanged(room, participant, isHere);
             }
 
             @Override
-            public void onPresenceChanged(BareJid room, Occupant who, boolean isHere) {
-                if (isHere && isModerator(who)) {
-                    approve(room, who);
+            public void onPresenceChanged(BareJid room, Occupant participant, boolean isHere) {
+                if (isHere && isModerator(participant)) {
+                    approve(room, participant);
                 }
             }
         });
@@ -74,12 +74,12 @@ public final class AvModerationService implements JitsiService {
         return Objects.requireNonNull(meetings);
     }
 
-    private JsonData data() {
+    private JsonMeetingData data() {
         return Objects.requireNonNull(data);
     }
 
-    private static boolean isModerator(Occupant who) {
-        return who.role() == Role.MODERATOR && !who.nick().equals(Jitsi.FOCUS_NICK);
+    private static boolean isModerator(Occupant participant) {
+        return participant.role() == Role.MODERATOR && !participant.nick().equals(Jitsi.FOCUS_NICK);
     }
 
     /**
@@ -195,19 +195,24 @@ public final class AvModerationService implements JitsiService {
         BareJid room = notices.room();
         boolean removed = !now.whitelist().containsAll(was.whitelist());
         if (was.enabled() != now.enabled()) {
-            meetings().send(this, room, who -> true, notices.enabled(now));
+            meetings().send(this, room, participant -> true, notices.enabled(now));
         }
         if (now.enabled()) {
-            meetings().send(this, room, who -> who.role() == Role.MODERATOR, notices.whitelist(now, removed));
+            meetings()
+                    .send(
+                            this,
+                            room,
+                            participant -> participant.role() == Role.MODERATOR,
+                            notices.whitelist(now, removed));
         }
         if (was.enabled() && now.enabled()) {
             meetings()
                     .send(
                             this,
                             room,
-                            who -> who.role() != Role.MODERATOR
-                                    && was.whitelist().contains(room + "/" + who.nick())
-                                            != now.whitelist().contains(room + "/" + who.nick()),
+                            participant -> participant.role() != Role.MODERATOR
+                                    && was.whitelist().contains(room + "/" + participant.nick())
+                                            != now.whitelist().contains(room + "/" + participant.nick()),
                             notices.approved(!removed, null));
         }
     }

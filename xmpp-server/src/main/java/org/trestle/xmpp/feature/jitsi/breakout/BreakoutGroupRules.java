@@ -22,12 +22,12 @@ record BreakoutGroupRules(BreakoutService breakout) implements RoomRules {
 
     @Override
     public boolean keepsEmptyRoom(BareJid room) {
-        JitsiInstallation setup = breakout.meetings().setup(room);
-        return setup != null
+        JitsiInstallation installation = breakout.meetings().installation(room);
+        return installation != null
                 && room.equals(breakout.main(room))
                 && breakout.roomList(room).names().keySet().stream()
                         .flatMap(each -> breakout.meetings().rooms().occupants(each).stream())
-                        .anyMatch(user -> !setup.isServiceAccount(user.jid()));
+                        .anyMatch(user -> !installation.isServiceAccount(user.jid()));
     }
 
     @Override
@@ -39,11 +39,11 @@ record BreakoutGroupRules(BreakoutService breakout) implements RoomRules {
         if (belongsToAnotherUser(nick, user.local())) {
             return StanzaError.of(Condition.CONFLICT, "this nickname belongs to another user");
         }
-        boolean taken = breakout.roomList(main).with(main).stream()
+        boolean inUse = breakout.roomList(main).with(main).stream()
                 .filter(each -> !each.equals(room))
                 .flatMap(each -> breakout.meetings().rooms().occupants(each).stream())
                 .anyMatch(each -> each.nick().equals(nick) && !each.jid().bare().equals(user.bare()));
-        return taken ? StanzaError.of(Condition.CONFLICT, "this nickname is already in use in this meeting") : null;
+        return inUse ? StanzaError.of(Condition.CONFLICT, "this nickname is already in use in this meeting") : null;
     }
 
     /**

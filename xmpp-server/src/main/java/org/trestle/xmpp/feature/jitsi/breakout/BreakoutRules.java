@@ -18,7 +18,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 record BreakoutRules(BreakoutService breakout) implements RoomRules {
 
     @Override
-    public @Nullable StanzaError checkCreation(BareJid room, Jid founder) {
+    public @Nullable StanzaError checkCreation(BareJid room, Jid creator) {
         BareJid main = breakout.main(room);
         return main != null && breakout.roomList(main).names().containsKey(room)
                 ? null
@@ -30,14 +30,14 @@ record BreakoutRules(BreakoutService breakout) implements RoomRules {
      * this error joins the lobby.
      */
     @Override
-    public @Nullable StanzaError checkNickname(BareJid room, String nick, Jid who) {
+    public @Nullable StanzaError checkNickname(BareJid room, String nick, Jid user) {
         BareJid main = breakout.main(room);
-        JitsiInstallation setup = breakout.meetings().setup(room);
+        JitsiInstallation installation = breakout.meetings().installation(room);
         boolean waits = main != null
-                && setup != null
-                && !setup.isServiceAccount(who)
+                && installation != null
+                && !installation.isServiceAccount(user)
                 && breakout.meetings().rooms().isMembersOnly(main)
-                && !affiliation(room, who).atLeast(Affiliation.MEMBER);
+                && !affiliation(room, user).atLeast(Affiliation.MEMBER);
         return waits ? StanzaError.of(Condition.NOT_ALLOWED, "a moderator must admit you to the meeting first") : null;
     }
 
@@ -48,9 +48,9 @@ record BreakoutRules(BreakoutService breakout) implements RoomRules {
     }
 
     @Override
-    public Affiliation affiliation(BareJid room, Jid who) {
+    public Affiliation affiliation(BareJid room, Jid user) {
         BareJid main = breakout.main(room);
-        return main == null ? Affiliation.NONE : breakout.meetings().rooms().affiliation(main, who);
+        return main == null ? Affiliation.NONE : breakout.meetings().rooms().affiliation(main, user);
     }
 
     @Override

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.feature.jitsi.JitsiInstallation;
 import org.trestle.xmpp.feature.jitsi.JitsiService;
 import org.trestle.xmpp.feature.jitsi.Json;
-import org.trestle.xmpp.feature.jitsi.JsonData;
+import org.trestle.xmpp.feature.jitsi.JsonMeetingData;
 import org.trestle.xmpp.feature.jitsi.MeetingRequest;
 import org.trestle.xmpp.feature.jitsi.Meetings;
 import org.trestle.xmpp.feature.muc.model.Occupant;
@@ -25,7 +25,7 @@ public final class BreakoutService implements JitsiService {
     private static final int MAX_NAME_CHARS = 200;
 
     private @Nullable Meetings meetings;
-    private @Nullable JsonData data;
+    private @Nullable JsonMeetingData data;
 
     @Override
     public String label() {
@@ -67,7 +67,7 @@ public final class BreakoutService implements JitsiService {
         return Objects.requireNonNull(meetings);
     }
 
-    private JsonData data() {
+    private JsonMeetingData data() {
         return Objects.requireNonNull(data);
     }
 
@@ -76,12 +76,12 @@ public final class BreakoutService implements JitsiService {
      * meeting nor a breakout room.
      */
     public @Nullable BareJid main(BareJid room) {
-        JitsiInstallation setup = meetings().setup(room);
-        if (setup == null || !room.domain().equals(setup.service(label()))) {
-            return meetings().setups().ofMeetings(room.domain()) == null ? null : room;
+        JitsiInstallation installation = meetings().installation(room);
+        if (installation == null || !room.domain().equals(installation.service(label()))) {
+            return meetings().installations().ofMeetings(room.domain()) == null ? null : room;
         }
         BareJid companion = BreakoutRoomList.companion(room);
-        return companion == null ? null : setup.meeting(companion);
+        return companion == null ? null : installation.meeting(companion);
     }
 
     @Override
@@ -131,7 +131,7 @@ public final class BreakoutService implements JitsiService {
             request.refuse(StanzaError.of(
                     Condition.RESOURCE_CONSTRAINT, "a meeting may have at most " + MAX_ROOMS + " breakout rooms"));
         } else {
-            name(request, main, BreakoutRoomList.room(request.setup().companionRoom(main, label())));
+            name(request, main, BreakoutRoomList.room(request.installation().companionRoom(main, label())));
         }
     }
 
@@ -165,8 +165,8 @@ public final class BreakoutService implements JitsiService {
 
     /** Asks the participant's client to move. The server does not move the participant itself. */
     private void move(MeetingRequest request, BareJid main) {
-        boolean back = main.toString().equals(request.element().attribute("roomJid"));
-        BareJid target = back ? main : room(request, main, "roomJid");
+        boolean toMainRoom = main.toString().equals(request.element().attribute("roomJid"));
+        BareJid target = toMainRoom ? main : room(request, main, "roomJid");
         if (target == null) {
             return;
         }

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.feature.jitsi.Jitsi;
 import org.trestle.xmpp.feature.jitsi.JitsiService;
 import org.trestle.xmpp.feature.jitsi.Json;
-import org.trestle.xmpp.feature.jitsi.JsonData;
+import org.trestle.xmpp.feature.jitsi.JsonMeetingData;
 import org.trestle.xmpp.feature.jitsi.MeetingRequest;
 import org.trestle.xmpp.feature.jitsi.Meetings;
 import org.trestle.xmpp.feature.jitsi.permissions.PermissionsService;
@@ -34,7 +34,7 @@ public final class FileSharingService implements JitsiService {
     private static final int MAX_FILE_CHARS = 4000;
 
     private @Nullable Meetings meetings;
-    private @Nullable JsonData data;
+    private @Nullable JsonMeetingData data;
 
     @Override
     public String label() {
@@ -52,15 +52,15 @@ public final class FileSharingService implements JitsiService {
         data = all.json(FILES, this::changed);
         all.rooms().listen(new RoomListener() {
             @Override
-            public void onJoined(BareJid room, Occupant who, boolean isHere) {
+            public void onJoined(BareJid room, Occupant occupant, boolean isHere) {
                 if (isHere) {
-                    sendState(room, who);
+                    sendState(room, occupant);
                 }
             }
         });
     }
 
-    private JsonData data() {
+    private JsonMeetingData data() {
         return Objects.requireNonNull(data);
     }
 

@@ -14,15 +14,15 @@ import org.trestle.xmpp.stanza.StanzaError;
 record LobbyRules(LobbyService lobby) implements RoomRules {
 
     @Override
-    public @Nullable StanzaError checkCreation(BareJid room, Jid founder) {
+    public @Nullable StanzaError checkCreation(BareJid room, Jid creator) {
         BareJid meeting = lobby.meeting(room);
         return meeting != null && lobby.meetings().rooms().isMembersOnly(meeting) ? null : Jitsi.CREATION_RESTRICTED;
     }
 
     @Override
-    public Affiliation affiliation(BareJid room, Jid who) {
+    public Affiliation affiliation(BareJid room, Jid user) {
         BareJid meeting = lobby.meeting(room);
-        return meeting == null ? Affiliation.NONE : lobby.meetings().rooms().affiliation(meeting, who);
+        return meeting == null ? Affiliation.NONE : lobby.meetings().rooms().affiliation(meeting, user);
     }
 
     @Override

@@ -65,15 +65,17 @@ public final class LobbyService implements JitsiService {
     /** Returns the JID of a meeting's lobby, whether or not it exists. Returns null if the room is not a meeting. */
     @Nullable
     BareJid of(BareJid meeting) {
-        JitsiInstallation setup = meetings().setups().ofMeetings(meeting.domain());
-        return setup == null ? null : setup.companionRoom(meeting, label());
+        JitsiInstallation installation = meetings().installations().ofMeetings(meeting.domain());
+        return installation == null ? null : installation.companionRoom(meeting, label());
     }
 
     /** Returns the meeting that a lobby belongs to, or null if the room is not a lobby. */
     @Override
     public @Nullable BareJid meeting(BareJid lobby) {
-        JitsiInstallation setup = meetings().setup(lobby);
-        return setup != null && lobby.domain().equals(setup.service(label())) ? setup.meeting(lobby) : null;
+        JitsiInstallation installation = meetings().installation(lobby);
+        return installation != null && lobby.domain().equals(installation.service(label()))
+                ? installation.meeting(lobby)
+                : null;
     }
 
     private void denied(BareJid lobby, Occupant occupant, String by) {
@@ -82,11 +84,11 @@ public final class LobbyService implements JitsiService {
                 .filter(each -> each.nick().equals(by))
                 .findFirst()
                 .orElse(null);
-        Occupant there =
+        Occupant mainOccupant =
                 meeting == null || moderator == null ? null : meetings().rooms().occupant(meeting, moderator.session());
-        if (meeting != null && there != null) {
+        if (meeting != null && mainOccupant != null) {
             Element notice = decision("LOBBY-ACCESS-DENIED", lobby, occupant);
-            meetings().timers().after(Duration.ZERO, () -> meetings().rooms().broadcast(meeting, there, notice));
+            meetings().timers().after(Duration.ZERO, () -> meetings().rooms().broadcast(meeting, mainOccupant, notice));
         }
     }
 

@@ -8,7 +8,7 @@ import org.trestle.xmpp.feature.ExternalServices;
 import org.trestle.xmpp.feature.ExternalServices.Login;
 import org.trestle.xmpp.feature.ExternalServices.Service;
 import org.trestle.xmpp.feature.jitsi.Json;
-import org.trestle.xmpp.feature.jitsi.JsonData;
+import org.trestle.xmpp.feature.jitsi.JsonMeetingData;
 import org.trestle.xmpp.feature.jitsi.Meetings;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.feature.muc.model.RoomRules;
@@ -20,7 +20,7 @@ import org.trestle.xmpp.stanza.Stanza;
  * Sends the room metadata to a joining participant before its self-presence. It includes the STUN and TURN servers,
  * because the client does not request them separately.
  */
-record MetadataJoinRules(RoomMetadataService service, Meetings meetings, JsonData data) implements RoomRules {
+record MetadataJoinRules(RoomMetadataService service, Meetings meetings, JsonMeetingData data) implements RoomRules {
 
     @Override
     public List<Stanza> joinStanzas(BareJid room, Occupant newcomer) {

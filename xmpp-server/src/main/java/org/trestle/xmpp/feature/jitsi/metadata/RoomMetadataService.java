@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.xmpp.feature.jitsi.JitsiService;
 import org.trestle.xmpp.feature.jitsi.Json;
-import org.trestle.xmpp.feature.jitsi.JsonData;
+import org.trestle.xmpp.feature.jitsi.JsonMeetingData;
 import org.trestle.xmpp.feature.jitsi.MeetingRequest;
 import org.trestle.xmpp.feature.jitsi.Meetings;
 import org.trestle.xmpp.feature.muc.model.RoomRules;
@@ -38,7 +38,7 @@ public final class RoomMetadataService implements JitsiService {
             "visitorsEnabled");
 
     private @Nullable Meetings meetings;
-    private @Nullable JsonData data;
+    private @Nullable JsonMeetingData data;
 
     @Override
     public String label() {
@@ -55,7 +55,7 @@ public final class RoomMetadataService implements JitsiService {
         meetings = all;
         data = all.json("metadata", (room, before, after) -> {
             if (!after.isEmpty()) { // Empty metadata means that the meeting has ended, so nothing is sent for it.
-                all.send(this, room, who -> true, Json.message(room, json -> {
+                all.send(this, room, occupant -> true, Json.message(room, json -> {
                     json.writeStringField("type", TYPE);
                     json.writeFieldName("metadata");
                     Json.write(json, after);
@@ -64,7 +64,7 @@ public final class RoomMetadataService implements JitsiService {
         });
     }
 
-    private JsonData data() {
+    private JsonMeetingData data() {
         return Objects.requireNonNull(data);
     }
 

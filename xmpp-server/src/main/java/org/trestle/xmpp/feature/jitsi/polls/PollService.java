@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.feature.jitsi.Jitsi;
 import org.trestle.xmpp.feature.jitsi.JitsiService;
 import org.trestle.xmpp.feature.jitsi.Json;
-import org.trestle.xmpp.feature.jitsi.JsonData;
+import org.trestle.xmpp.feature.jitsi.JsonMeetingData;
 import org.trestle.xmpp.feature.jitsi.MeetingRequest;
 import org.trestle.xmpp.feature.jitsi.Meetings;
 import org.trestle.xmpp.feature.jitsi.polls.Poll.Voter;
@@ -29,7 +29,7 @@ public final class PollService implements JitsiService {
     private static final int MAX_MESSAGE_CHARS = 4000;
 
     private @Nullable Meetings meetings;
-    private @Nullable JsonData data;
+    private @Nullable JsonMeetingData data;
 
     @Override
     public String label() {
@@ -63,7 +63,7 @@ public final class PollService implements JitsiService {
         return !occupant.nick().equals(Jitsi.FOCUS_NICK);
     }
 
-    private JsonData data() {
+    private JsonMeetingData data() {
         return Objects.requireNonNull(data);
     }
 

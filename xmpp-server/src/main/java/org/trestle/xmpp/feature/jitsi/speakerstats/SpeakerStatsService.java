@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.feature.jitsi.Jitsi;
 import org.trestle.xmpp.feature.jitsi.JitsiService;
 import org.trestle.xmpp.feature.jitsi.Json;
-import org.trestle.xmpp.feature.jitsi.JsonData;
+import org.trestle.xmpp.feature.jitsi.JsonMeetingData;
 import org.trestle.xmpp.feature.jitsi.MeetingRequest;
 import org.trestle.xmpp.feature.jitsi.Meetings;
 import org.trestle.xmpp.feature.muc.model.Occupant;
@@ -25,7 +25,7 @@ public final class SpeakerStatsService implements JitsiService {
     private static final String TYPE = "speakerstats";
 
     private @Nullable Meetings meetings;
-    private @Nullable JsonData data;
+    private @Nullable JsonMeetingData data;
 
     @Override
     public String label() {
@@ -55,7 +55,7 @@ public final class SpeakerStatsService implements JitsiService {
              */
             @Override
             public void onLeft(BareJid room, Occupant occupant, boolean isHere) {
-                if (SpeakerTime.of(data().get(room), occupant.nick()).speaks()) {
+                if (SpeakerTime.of(data().get(room), occupant.nick()).isSpeaking()) {
                     long now = now();
                     all.timers()
                             .after(
@@ -66,7 +66,7 @@ public final class SpeakerStatsService implements JitsiService {
         });
     }
 
-    private JsonData data() {
+    private JsonMeetingData data() {
         return Objects.requireNonNull(data);
     }
 
@@ -102,7 +102,7 @@ public final class SpeakerStatsService implements JitsiService {
 
     private static void silence(Map<String, @Nullable Object> stored, String nick, long now) {
         SpeakerTime speaker = SpeakerTime.of(stored, nick);
-        if (speaker.speaks()) {
+        if (speaker.isSpeaking()) {
             speaker.until(now).put(stored, nick);
         }
     }

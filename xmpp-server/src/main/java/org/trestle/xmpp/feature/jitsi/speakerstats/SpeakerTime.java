@@ -20,7 +20,7 @@ record SpeakerTime(String name, long total, long since) {
                 : new SpeakerTime("", 0, 0);
     }
 
-    boolean speaks() {
+    boolean isSpeaking() {
         return since > 0;
     }
 
@@ -33,7 +33,7 @@ record SpeakerTime(String name, long total, long since) {
     }
 
     SpeakerTime until(long now) {
-        return speaks() ? new SpeakerTime(name, total + Math.max(0, now - since), 0) : this;
+        return isSpeaking() ? new SpeakerTime(name, total + Math.max(0, now - since), 0) : this;
     }
 
     void put(Map<String, @Nullable Object> meeting, String nick) {

@@ -12,7 +12,7 @@ import org.trestle.xmpp.stanza.StanzaError;
  * Decides which users may use an installation that requires tokens. An installation is identified by its login domain.
  * The answers are valid only on the node of the user's session, which holds the token. Thread-safe.
  */
-public record TokenAccess(FeatureServices site) {
+public record TokenAccess(FeatureServices services) {
     public static final StanzaError TOKEN_REQUIRED = StanzaError.of(
             StanzaError.Condition.NOT_ALLOWED, "these meetings require a token; log in to their domain with one");
 
@@ -29,7 +29,7 @@ public record TokenAccess(FeatureServices site) {
         return user.domain().equals(installation)
                 && (terms.guests()
                         || !session.query().token().isEmpty()
-                        || !site.accounts().isAnonymous(user.bare().toString()));
+                        || !services.accounts().isAnonymous(user.bare().toString()));
     }
 
     /**
@@ -40,7 +40,7 @@ public record TokenAccess(FeatureServices site) {
         ClientSession session = session(user);
         return session != null
                 ? admits(installation, session)
-                : terms(installation) == null || site.cluster().directory().active(user.domain()) != null;
+                : terms(installation) == null || services.cluster().directory().active(user.domain()) != null;
     }
 
     /** Returns the claims of the user's token if this installation has verified it, and otherwise null. */
@@ -52,14 +52,14 @@ public record TokenAccess(FeatureServices site) {
 
     @Nullable
     TokenSettings terms(String installation) {
-        return TokenSettings.of(site.cluster().tables(), installation);
+        return TokenSettings.of(services.cluster().tables(), installation);
     }
 
     private @Nullable ClientSession session(Jid user) {
         Binding binding = user instanceof FullJid full
-                ? site.cluster().directory().binding(full.bareJid().toString(), full.resource())
+                ? services.cluster().directory().binding(full.bareJid().toString(), full.resource())
                 : null;
-        return binding != null && site.endpoints().get(binding.session()) instanceof ClientSession session
+        return binding != null && services.endpoints().get(binding.session()) instanceof ClientSession session
                 ? session
                 : null;
     }

@@ -56,8 +56,8 @@ public final class TokenMechanisms implements SaslMechanisms {
                                 .thenCompose(wrong -> wrong == null ? admitted(exchange, response) : refused(wrong));
     }
 
-    private static CompletionStage<SaslStep> refused(String why) {
-        return CompletableFuture.completedFuture(new SaslStep.Failure(LoginRefusal.TOKEN, why));
+    private static CompletionStage<SaslStep> refused(String reason) {
+        return CompletableFuture.completedFuture(new SaslStep.Failure(LoginRefusal.TOKEN, reason));
     }
 
     private static CompletionStage<SaslStep> admitted(SaslExchange exchange, byte[] response) {

@@ -80,10 +80,10 @@ final class TokenVerifier {
 
     private static @Nullable Header header(String token) {
         try {
-            JsonWebSignature parts = new JsonWebSignature();
-            parts.setCompactSerialization(token);
-            String algorithm = parts.getAlgorithmHeaderValue();
-            Object id = parts.getHeaders().getObjectHeaderValue("kid");
+            JsonWebSignature signature = new JsonWebSignature();
+            signature.setCompactSerialization(token);
+            String algorithm = signature.getAlgorithmHeaderValue();
+            Object id = signature.getHeaders().getObjectHeaderValue("kid");
             // Messages and logs quote the algorithm, so it must not be arbitrary text.
             return algorithm != null && algorithm.matches("[A-Za-z0-9]{1,12}")
                     ? new Header(algorithm, id == null ? null : id.toString())
@@ -165,11 +165,11 @@ final class TokenVerifier {
     }
 
     private static String describeMalformed(String token) {
-        long parts = token.chars().filter(character -> character == '.').count() + 1;
-        if (parts == 5) {
+        long signature = token.chars().filter(character -> character == '.').count() + 1;
+        if (signature == 5) {
             return "the token is encrypted (JWE), but only signed tokens are supported";
         }
-        return parts == 3
+        return signature == 3
                 ? "the token's header is not base64url-encoded JSON with an algorithm (alg)"
                 : "the token is not a JWT, which has three parts separated by dots";
     }

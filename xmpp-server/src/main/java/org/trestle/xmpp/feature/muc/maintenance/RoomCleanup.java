@@ -65,15 +65,15 @@ public final class RoomCleanup implements AutoCloseable {
 
     private volatile boolean closed;
 
-    public RoomCleanup(FeatureServices site, RoomStore store, RoomLedger ledger, RoomWriter writer) {
-        this.cluster = site.cluster();
+    public RoomCleanup(FeatureServices services, RoomStore store, RoomLedger ledger, RoomWriter writer) {
+        this.cluster = services.cluster();
         this.tables = cluster.tables();
         this.store = store;
         this.ledger = ledger;
         this.writer = writer;
-        this.accounts = site.accounts();
-        this.timers = site.timers();
-        this.monitor = new TaskMonitor("room-cleanup", site.registry());
+        this.accounts = services.accounts();
+        this.timers = services.timers();
+        this.monitor = new TaskMonitor("room-cleanup", services.registry());
     }
 
     /** Continues the removal of a room that was too large for one batch. Runs on the thread that applies the log. */

@@ -62,20 +62,20 @@ public final class RoomMemoryReclaimer {
     private final Set<RoomPool> idle = ConcurrentHashMap.newKeySet();
 
     public RoomMemoryReclaimer(
-            FeatureServices site,
+            FeatureServices services,
             RoomStore store,
             RoomLedger ledger,
             RoomQuota quota,
             RoomPresenceHandler presenceHandler,
             RoomWriter writer) {
-        this.cluster = site.cluster();
-        this.timers = site.timers();
+        this.cluster = services.cluster();
+        this.timers = services.timers();
         this.store = store;
         this.ledger = ledger;
         this.quota = quota;
         this.presenceHandler = presenceHandler;
         this.writer = writer;
-        this.monitor = new TaskMonitor("room-shedding", site.registry());
+        this.monitor = new TaskMonitor("room-shedding", services.registry());
     }
 
     public void reclaim(RoomPool pool) {

@@ -55,19 +55,19 @@ public final class StaleOccupantCleaner implements Directory.Listener {
     private volatile boolean stopped;
 
     public StaleOccupantCleaner(
-            FeatureServices site,
+            FeatureServices services,
             RoomStore store,
             RoomPresenceHandler presenceHandler,
             RoomWriter writer,
             RoomCleanup cleanup) {
-        this.cluster = site.cluster();
+        this.cluster = services.cluster();
         this.store = store;
         this.presenceHandler = presenceHandler;
         this.writer = writer;
         this.cleanup = cleanup;
-        this.timers = site.timers();
-        this.endpoints = site.endpoints();
-        this.monitor = new TaskMonitor("room-occupant-removal", site.registry());
+        this.timers = services.timers();
+        this.endpoints = services.endpoints();
+        this.monitor = new TaskMonitor("room-occupant-removal", services.registry());
     }
 
     public Subscription start() {

@@ -99,10 +99,10 @@ public final class LiveRoom {
      * Returns the sender's {@linkplain Room#occupantId occupant ID}. The last result is cached, because consecutive messages
      * often have the same sender.
      */
-    public String senderOccupantId(Room known, Jid who) {
+    public String senderOccupantId(Room known, Jid user) {
         LastSender last = lastSender;
-        if (last == null || !last.jid.equals(who) || !last.salt.equals(known.salt())) {
-            last = new LastSender(known.salt(), who, known.occupantId(who));
+        if (last == null || !last.jid.equals(user) || !last.salt.equals(known.salt())) {
+            last = new LastSender(known.salt(), user, known.occupantId(user));
             lastSender = last;
         }
         return last.id;
@@ -124,14 +124,14 @@ public final class LiveRoom {
     }
 
     /** Returns whether the occupant's presence is broadcast to the other occupants. */
-    public boolean isVisible(Occupant who) {
+    public boolean isVisible(Occupant user) {
         Room known = room;
-        return known == null || known.privacy().broadcastsPresence(who.role());
+        return known == null || known.privacy().broadcastsPresence(user.role());
     }
 
-    private void toggleVisibility(Occupant who) {
-        if (!visibilityChanges.remove(who.nick())) {
-            visibilityChanges.add(who.nick());
+    private void toggleVisibility(Occupant user) {
+        if (!visibilityChanges.remove(user.nick())) {
+            visibilityChanges.add(user.nick());
         }
     }
 
@@ -221,13 +221,13 @@ public final class LiveRoom {
     public boolean recordMessage(GroupMessage message, int number) {
         return !occupantIndex.bySession.containsKey(message.session())
                 || recentMessages
-                        .computeIfAbsent(message.session(), who -> new RecentMessages())
+                        .computeIfAbsent(message.session(), user -> new RecentMessages())
                         .isNew(number, message.id(), message.content());
     }
 
     /** Records that an occupant's session has resumed on another node. */
     public void sessionMoved(String session) {
-        recentMessages.computeIfAbsent(session, who -> new RecentMessages()).sessionMoved();
+        recentMessages.computeIfAbsent(session, user -> new RecentMessages()).sessionMoved();
     }
 
     /** Returns the sequence number of the session's last message in this room, or 0 if none is known. */

@@ -23,11 +23,11 @@ public final class OccupantIds {
      * Returns the occupant ID. It is the same for all sessions of an account in the room with this salt, and does not
      * reveal the account.
      */
-    public static String of(String salt, Jid who) {
+    public static String of(String salt, Jid user) {
         try {
             Mac mac = Mac.getInstance("HmacSHA256");
             mac.init(new SecretKeySpec(salt.getBytes(StandardCharsets.UTF_8), "HmacSHA256"));
-            byte[] id = mac.doFinal(who.bare().toString().getBytes(StandardCharsets.UTF_8));
+            byte[] id = mac.doFinal(user.bare().toString().getBytes(StandardCharsets.UTF_8));
             return Base64.getUrlEncoder().withoutPadding().encodeToString(Arrays.copyOf(id, 18));
         } catch (NoSuchAlgorithmException | InvalidKeyException missing) {
             throw new IllegalStateException("this Java runtime lacks HmacSHA256", missing);

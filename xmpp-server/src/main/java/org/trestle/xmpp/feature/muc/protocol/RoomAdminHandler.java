@@ -205,13 +205,13 @@ final class RoomAdminHandler {
 
     /**
      * Returns whether a moderator with the affiliation {@code own} may give the role to a user with the affiliation
-     * {@code theirs} (XEP-0045 8.2, 8.4, 9.7).
+     * {@code targetAffiliation} (XEP-0045 8.2, 8.4, 9.7).
      */
-    private static boolean outranks(Affiliation own, Affiliation theirs, Role to) {
+    private static boolean outranks(Affiliation own, Affiliation targetAffiliation, Role to) {
         return switch (to) {
-            case NONE -> own.atLeast(theirs);
-            case VISITOR -> !theirs.atLeast(own) && !theirs.atLeast(Affiliation.ADMIN);
-            case PARTICIPANT -> !theirs.atLeast(Affiliation.ADMIN);
+            case NONE -> own.atLeast(targetAffiliation);
+            case VISITOR -> !targetAffiliation.atLeast(own) && !targetAffiliation.atLeast(Affiliation.ADMIN);
+            case PARTICIPANT -> !targetAffiliation.atLeast(Affiliation.ADMIN);
             case MODERATOR -> true;
         };
     }
@@ -289,29 +289,29 @@ final class RoomAdminHandler {
         }
 
         void role(Affiliation own, Occupant target, Role to, String reasonText) throws RoomException {
-            Affiliation theirs = room.affiliation(target.jid());
-            boolean higher = own.compareTo(theirs) > 0 || own == Affiliation.OWNER;
+            Affiliation targetAffiliation = room.affiliation(target.jid());
+            boolean higher = own.compareTo(targetAffiliation) > 0 || own == Affiliation.OWNER;
             protectRequiredOccupant(target.jid(), to != Role.MODERATOR);
             RoomException.when(
                     (to == Role.MODERATOR || target.role() == Role.MODERATOR) && !own.atLeast(Affiliation.ADMIN),
                     to == Role.MODERATOR ? Condition.FORBIDDEN : Condition.NOT_ALLOWED,
                     "only administrators and owners may grant or revoke the moderator role");
             RoomException.when(
-                    theirs.atLeast(Affiliation.ADMIN) && !higher,
+                    targetAffiliation.atLeast(Affiliation.ADMIN) && !higher,
                     Condition.NOT_ALLOWED,
                     "you cannot change the role of this administrator or owner");
             RoomException.when(
-                    !outranks(own, theirs, to),
+                    !outranks(own, targetAffiliation, to),
                     Condition.NOT_ALLOWED,
                     "the occupant's affiliation does not allow this role change");
             boolean meeting = store.rules(live).areMeetings();
-            if (to == Role.NONE && meeting && theirs != Affiliation.NONE) {
+            if (to == Role.NONE && meeting && targetAffiliation != Affiliation.NONE) {
                 room = room.with(target.jid().bare().toString(), Affiliation.NONE);
                 affiliated = true;
             }
             for (Occupant each : live.sessions(target.nick())) {
                 if (to == Role.NONE) {
-                    remove(each, meeting ? Affiliation.NONE : theirs, 307, reasonText);
+                    remove(each, meeting ? Affiliation.NONE : targetAffiliation, 307, reasonText);
                 } else if (target.role() != to) {
                     changeRole(each, to, reasonText);
                 }

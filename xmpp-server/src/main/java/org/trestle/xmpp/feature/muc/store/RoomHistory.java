@@ -176,9 +176,9 @@ public final class RoomHistory {
         if (!showJid || sender.isEmpty()) {
             return new ArchivedMessage(entry.id(), at, null, message(live, event, entry.id()));
         }
-        Element who = MucElements.user(
+        Element userElement = MucElements.user(
                 Element.of("item", MucElements.USER).attribute("jid", sender).build(), List.of(), null);
-        return new ArchivedMessage(entry.id(), at, Jid.of(sender), message(live, event, entry.id(), who));
+        return new ArchivedMessage(entry.id(), at, Jid.of(sender), message(live, event, entry.id(), userElement));
     }
 
     /**
@@ -220,7 +220,7 @@ public final class RoomHistory {
         try {
             long version = Long.parseLong(id, Character.MAX_RADIX);
             return version > 0 && version <= store.latest(live) && id(version).equals(id);
-        } catch (NumberFormatException foreign) {
+        } catch (NumberFormatException failure) {
             return false;
         }
     }

@@ -56,7 +56,7 @@ public final class RoomQuota {
     private static final long DEFAULT_CAPACITY_BYTES = 20L << 20;
 
     private final Cluster cluster;
-    private final RoomStore book;
+    private final RoomStore store;
     private final RoomCostModel costModel;
     private final RoomLedger ledger;
     private final Map<RoomPool, Counter> refusals = new EnumMap<>(RoomPool.class);
@@ -73,9 +73,9 @@ public final class RoomQuota {
     private volatile Consumer<RoomPool> pressure = pool -> {};
 
     public RoomQuota(
-            Cluster cluster, RoomStore book, RoomCostModel costModel, RoomLedger ledger, MeterRegistry registry) {
+            Cluster cluster, RoomStore store, RoomCostModel costModel, RoomLedger ledger, MeterRegistry registry) {
         this.cluster = cluster;
-        this.book = book;
+        this.store = store;
         this.costModel = costModel;
         this.ledger = ledger;
         for (RoomPool pool : RoomPool.values()) {
@@ -235,12 +235,12 @@ public final class RoomQuota {
             if (reserved.isEmpty() && joined == null) {
                 return () -> {};
             }
-            book(reserved, joined, 1);
-            return () -> book(reserved, joined, -1);
+            store(reserved, joined, 1);
+            return () -> store(reserved, joined, -1);
         }
     }
 
-    private void book(List<Charge> charges, @Nullable String joined, int sign) {
+    private void store(List<Charge> charges, @Nullable String joined, int sign) {
         synchronized (ledger.lock) {
             charges.forEach(charge -> ledger.add(charge, sign));
             if (joined != null) {
@@ -267,7 +267,7 @@ public final class RoomQuota {
                 Growth growth = count(growths, room, after, 1);
                 boolean occupant = after.kind() == Kind.OCCUPANT;
                 growth.smallUpdate &= occupant && before != null && op.value().length <= SMALL_OCCUPANT_ROW_BYTES;
-                if (occupant && before == null && session != null && book.occupant(room, session) == null) {
+                if (occupant && before == null && session != null && store.occupant(room, session) == null) {
                     joined = room;
                 }
             }
@@ -293,7 +293,7 @@ public final class RoomQuota {
                 yield costModel.occupant(op.key(), op.value(), costModel.ofUser(room, user));
             }
             case RoomStore.EVENTS -> {
-                Occupant sender = session == null ? null : book.occupant(room, session);
+                Occupant sender = session == null ? null : store.occupant(room, session);
                 yield RoomCostModel.history(
                         op.key(), op.value().length, sender == null ? ledger.payer(room) : payerOf(room, sender));
             }

@@ -34,9 +34,9 @@ public final class RoomRemoval {
 
     private RoomRemoval() {}
 
-    public static Element notice(@Nullable String reason, @Nullable BareJid instead) {
-        Element.Builder notice =
-                Element.of("destroy", MucElements.USER).attribute("jid", instead == null ? null : instead.toString());
+    public static Element notice(@Nullable String reason, @Nullable BareJid alternate) {
+        Element.Builder notice = Element.of("destroy", MucElements.USER)
+                .attribute("jid", alternate == null ? null : alternate.toString());
         if (reason != null) {
             notice.child("reason", reason);
         }
@@ -90,12 +90,13 @@ public final class RoomRemoval {
         for (Iterator<Occupant> all = occupants.iterator(); all.hasNext() && bytes < MAX_OCCUPANT_BATCH_BYTES; ) {
             Occupant occupant = all.next().with(new byte[0]);
             String key = room + "/" + occupant.keySuffix();
-            Left went = new Left(occupant, true, Affiliation.NONE, List.of(), Reason.NONE, "", new byte[0], notice);
+            Left departure =
+                    new Left(occupant, true, Affiliation.NONE, List.of(), Reason.NONE, "", new byte[0], notice);
             change.delete(RoomStore.OCCUPANTS, key, occupant.version());
-            events.add(went);
+            events.add(departure);
             bytes += OPERATION_OVERHEAD_BYTES
                     + utf8Bytes(key)
-                    + new EventRow(List.of(went), EventOrigin.NONE).encode().length;
+                    + new EventRow(List.of(departure), EventOrigin.NONE).encode().length;
         }
         change.put(
                 RoomStore.EVENTS,

@@ -71,16 +71,16 @@ public final class RoomServices {
     /**
      * The usage of one service.
      *
-     * @param people the number of occupants; a user counts once for each room
+     * @param occupants the number of occupants; a user counts once for each room
      */
-    public record Usage(String domain, int rooms, int people) {}
+    public record Usage(String domain, int rooms, int occupants) {}
 
     /** Returns the usage of each service, sorted by domain. */
     public static List<Usage> usage(Tables tables, Iterable<String> domains) {
         Map<String, Integer> rooms = count(tables.rows(RoomStore.ROOMS));
-        Map<String, Integer> people = count(tables.rows(RoomStore.OCCUPANTS));
+        Map<String, Integer> occupants = count(tables.rows(RoomStore.OCCUPANTS));
         return all(tables, domains).stream()
-                .map(domain -> new Usage(domain, rooms.getOrDefault(domain, 0), people.getOrDefault(domain, 0)))
+                .map(domain -> new Usage(domain, rooms.getOrDefault(domain, 0), occupants.getOrDefault(domain, 0)))
                 .toList();
     }
 

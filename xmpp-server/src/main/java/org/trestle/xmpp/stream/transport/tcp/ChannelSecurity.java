@@ -109,8 +109,8 @@ final class ChannelSecurity implements TransportSecurity {
         }
         if (tls.engine().getSession() instanceof ExtendedSSLSession session) {
             for (SNIServerName name : session.getRequestedServerNames()) {
-                if (name instanceof SNIHostName asked) {
-                    return ClientHeader.domain(IDN.toUnicode(asked.getAsciiName()));
+                if (name instanceof SNIHostName requestedName) {
+                    return ClientHeader.domain(IDN.toUnicode(requestedName.getAsciiName()));
                 }
             }
         }
@@ -125,7 +125,7 @@ final class ChannelSecurity implements TransportSecurity {
                     found.add(certificate);
                 }
             }
-        } catch (SSLPeerUnverifiedException none) {
+        } catch (SSLPeerUnverifiedException failure) {
             return List.of();
         }
         return found;

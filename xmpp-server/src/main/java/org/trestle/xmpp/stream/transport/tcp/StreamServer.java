@@ -98,7 +98,7 @@ public final class StreamServer {
                         listening.pipeline().addLast(new AcceptGuard(initializer.endpoint.arrivals()));
                         HandshakeGate gate = connections.gate();
                         if (gate != null) {
-                            listening.pipeline().addLast(new EarlyRefusal(gate, connections.proxies()));
+                            listening.pipeline().addLast(new OverloadRefusalHandler(gate, connections.proxies()));
                         }
                     }
                 })
@@ -166,7 +166,7 @@ public final class StreamServer {
             Admission.Ticket ticket = endpoint.admit(connection.peer(), channel::close);
             if (ticket == null) {
                 if (connections.gate() != null) {
-                    channel.writeAndFlush(EarlyRefusal.stream());
+                    channel.writeAndFlush(OverloadRefusalHandler.stream());
                 }
                 channel.close();
                 return;

@@ -65,7 +65,7 @@ final class TlsBindings implements ChannelBindings {
         }
         try {
             return MessageDigest.getInstance(hash).digest(own.getEncoded());
-        } catch (NoSuchAlgorithmException | CertificateEncodingException unusual) {
+        } catch (NoSuchAlgorithmException | CertificateEncodingException failure) {
             return null;
         }
     }
@@ -102,7 +102,7 @@ final class TlsBindings implements ChannelBindings {
             AlgorithmParameters parameters = AlgorithmParameters.getInstance("RSASSA-PSS");
             parameters.init(encoded);
             return parameters.getParameterSpec(PSSParameterSpec.class).getDigestAlgorithm();
-        } catch (GeneralSecurityException | IOException unusual) {
+        } catch (GeneralSecurityException | IOException failure) {
             return "";
         }
     }

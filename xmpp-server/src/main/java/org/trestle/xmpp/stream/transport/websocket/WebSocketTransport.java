@@ -48,10 +48,10 @@ public final class WebSocketTransport extends ChannelInboundHandlerAdapter imple
     public static final String PATH = "/xmpp-websocket";
 
     private static final Logger LOG = LoggerFactory.getLogger(WebSocketTransport.class);
-    private static final String FRAMING = " xmlns='" + FramedElements.FRAMING + "'";
+    private static final String FRAMING = " xmlns='" + WebSocketFrameParser.FRAMING + "'";
 
     /** The closing element, in exactly the form that some clients compare character by character. */
-    private static final String CLOSE = "<close xmlns=\"" + FramedElements.FRAMING + "\" />";
+    private static final String CLOSE = "<close xmlns=\"" + WebSocketFrameParser.FRAMING + "\" />";
 
     private final WebClient client;
     private final StreamLimits limits;
@@ -59,7 +59,7 @@ public final class WebSocketTransport extends ChannelInboundHandlerAdapter imple
     private final Admission.Ticket ticket;
     private final Runnable onAuthenticated;
     private final StreamCore stream;
-    private final FramedElements elements;
+    private final WebSocketFrameParser elements;
     private final InputController input;
     private final OutputBatcher output = new OutputBatcher(this::context, true);
 
@@ -80,7 +80,7 @@ public final class WebSocketTransport extends ChannelInboundHandlerAdapter imple
         this.ticket = ticket;
         this.onAuthenticated = onAuthenticated;
         this.stream = new StreamCore(this, limits, endpoint.counters(), protocol);
-        this.elements = new FramedElements(limits.beforeAuthentication());
+        this.elements = new WebSocketFrameParser(limits.beforeAuthentication());
         this.input = new InputController(this::next, stream::receive, this::read);
     }
 
@@ -228,7 +228,7 @@ public final class WebSocketTransport extends ChannelInboundHandlerAdapter imple
         String host = error == null ? null : error.host();
         if (host != null) {
             output.xml(XmlWriter.text(
-                    Element.of("close", FramedElements.FRAMING)
+                    Element.of("close", WebSocketFrameParser.FRAMING)
                             .attribute("see-other-uri", client.redirectUrl("ws", host, PATH))
                             .build(),
                     ""));

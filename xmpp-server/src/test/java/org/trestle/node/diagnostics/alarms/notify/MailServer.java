@@ -68,25 +68,25 @@ final class MailServer implements AutoCloseable {
         boolean safe = client instanceof SSLSocket;
         BufferedReader in = new BufferedReader(new InputStreamReader(client.getInputStream(), StandardCharsets.UTF_8));
         if (!safe || security == Security.TLS) {
-            say(client, "220 ready");
+            respond(client, "220 ready");
         }
         boolean content = false;
         for (String line = in.readLine(); line != null && !line.equals("QUIT"); line = in.readLine()) {
             lines.add(line);
             if (content) {
                 content = !line.equals(".");
-                say(client, content ? "" : "250 queued as 4F1");
+                respond(client, content ? "" : "250 queued as 4F1");
             } else if (line.startsWith("EHLO")) {
                 String offer = safe ? "AUTH PLAIN" : security == Security.STARTTLS ? "STARTTLS" : "8BITMIME";
-                say(client, "250-localhost\r\n250 " + offer);
+                respond(client, "250-localhost\r\n250 " + offer);
             } else if (line.equals("STARTTLS")) {
-                say(client, "220 go on");
+                respond(client, "220 go on");
                 return true;
             } else if (line.startsWith("AUTH")) {
-                say(client, mayEnter(line) ? "235 welcome" : "535 wrong");
+                respond(client, mayEnter(line) ? "235 welcome" : "535 wrong");
             } else {
                 content = line.equals("DATA");
-                say(client, content ? "354 go on" : responses.getOrDefault(line, "250 ok"));
+                respond(client, content ? "354 go on" : responses.getOrDefault(line, "250 ok"));
             }
         }
         return false;
@@ -98,7 +98,7 @@ final class MailServer implements AutoCloseable {
         return new String(words, StandardCharsets.UTF_8).endsWith("\0" + USER + "\0" + PASSWORD);
     }
 
-    private static void say(Socket client, String answer) throws IOException {
+    private static void respond(Socket client, String answer) throws IOException {
         if (!answer.isEmpty()) {
             client.getOutputStream().write((answer + "\r\n").getBytes(StandardCharsets.UTF_8));
         }

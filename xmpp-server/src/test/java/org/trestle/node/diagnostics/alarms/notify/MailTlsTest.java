@@ -43,15 +43,15 @@ final class MailTlsTest {
     @TempDir
     Path directory;
 
-    private TestCa authority;
+    private TestCa ca;
     private Path bundle;
     private Path password;
 
     @BeforeEach
     void write() throws Exception {
-        authority = TestCa.root("Example CA");
+        ca = TestCa.root("Example CA");
         String pem = "-----BEGIN CERTIFICATE-----\n"
-                + Base64.getMimeEncoder().encodeToString(authority.certificate().getEncoded())
+                + Base64.getMimeEncoder().encodeToString(ca.certificate().getEncoded())
                 + "\n-----END CERTIFICATE-----\n";
         bundle = Files.writeString(directory.resolve("bundle.crt"), pem);
         password = Files.writeString(directory.resolve("password"), MailServer.PASSWORD + "\n");
@@ -167,7 +167,7 @@ final class MailTlsTest {
     }
 
     private SSLContext context(TestCa.CertificateSpec spec) throws Exception {
-        TestCa.Issued issued = authority.issue(spec);
+        TestCa.Issued issued = ca.issue(spec);
         KeyStore store = KeyStore.getInstance("PKCS12");
         store.load(null, null);
         store.setKeyEntry("mail", issued.key().getPrivate(), new char[0], new Certificate[] {issued.certificate()});

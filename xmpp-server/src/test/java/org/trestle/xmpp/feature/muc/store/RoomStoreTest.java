@@ -29,7 +29,7 @@ final class RoomStoreTest {
     private static final BareJid ROOM = BareJid.of("talk@conference.trestle.test");
 
     private final Tables tables = new LocalTables();
-    private final RoomStore book = new RoomStore(tables, unused(), new SimpleMeterRegistry());
+    private final RoomStore store = new RoomStore(tables, unused(), new SimpleMeterRegistry());
 
     private static Timers unused() {
         return (Timers) Proxy.newProxyInstance(
@@ -46,21 +46,21 @@ final class RoomStoreTest {
 
     @Test
     void staleChangeDoesNotUndoABan() {
-        book.follow((live, row) -> {});
+        store.follow((live, row) -> {});
         Room founded = new Room(RoomConfig.DEFAULT, RoomPrivacy.DEFAULT, Map.of(), false, "salt", null, Change.ABSENT);
-        assertTrue(applied(change -> book.put(change, book.at(ROOM), founded)));
-        LiveRoom live = book.at(ROOM);
+        assertTrue(applied(change -> store.put(change, store.at(ROOM), founded)));
+        LiveRoom live = store.at(ROOM);
         Room read = Objects.requireNonNull(live.room());
-        assertTrue(applied(change -> book.put(change, live, read.with("eve@trestle.test", Affiliation.OUTCAST))));
+        assertTrue(applied(change -> store.put(change, live, read.with("eve@trestle.test", Affiliation.OUTCAST))));
 
-        assertFalse(applied(change -> book.put(change, live, read.with(RoomConfig.MEETING))));
-        assertFalse(applied(change -> book.put(change, live, founded)));
-        assertFalse(applied(change -> book.delete(change, live, read)));
+        assertFalse(applied(change -> store.put(change, live, read.with(RoomConfig.MEETING))));
+        assertFalse(applied(change -> store.put(change, live, founded)));
+        assertFalse(applied(change -> store.delete(change, live, read)));
     }
 
     @Test
     void cachedOccupantIdFollowsSenderAndRoom() {
-        LiveRoom live = book.at(ROOM);
+        LiveRoom live = store.at(ROOM);
         for (String salt : List.of("first", "founded anew")) {
             Room room = new Room(RoomConfig.DEFAULT, RoomPrivacy.DEFAULT, Map.of(), false, salt, null, Change.ABSENT);
             for (String name : List.of("alice", "alice", "bob", "alice")) {

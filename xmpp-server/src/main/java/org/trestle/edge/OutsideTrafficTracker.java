@@ -24,14 +24,14 @@ import org.trestle.turn.relay.Transport;
  * Records the latest outside traffic of the edge's relay. The doctor cannot see the outer firewall, so this is its only evidence
  * that the relay is reachable. Thread-safe.
  */
-final class RelaySightings implements RelayEventListener {
+final class OutsideTrafficTracker implements RelayEventListener {
     private final EdgeConfig config;
     private final RelayPlan plan;
     private final Map<String, Latest> byLabel = new ConcurrentHashMap<>();
 
     private record Latest(InetAddress source, long count, long nanos) {}
 
-    RelaySightings(EdgeConfig config, RelayPlan plan) {
+    OutsideTrafficTracker(EdgeConfig config, RelayPlan plan) {
         this.config = config;
         this.plan = plan;
     }

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the errors for a user who cannot read the data directory. Tests often run as root, who can read everything. */
-final class NodeUnreachableTest {
+final class UnreachableNodeDiagnosisTest {
     @TempDir
     Path directory;
 
@@ -17,10 +17,10 @@ final class NodeUnreachableTest {
     void namesTheOwnerAndTheRemedy() {
         assertEquals(
                 "the node in /srv/x is running, but accepts commands only from trestle and root; type: sudo -u trestle xmpp --node /srv/x …",
-                NodeUnreachable.explainOtherOwner("xmpp", Path.of("/srv/x"), "trestle", true));
+                UnreachableNodeDiagnosis.explainOtherOwner("xmpp", Path.of("/srv/x"), "trestle", true));
         assertEquals(
                 "whether a node runs in /var/lib/trestle can be checked only by root; type: sudo -u root turn …",
-                NodeUnreachable.explainOtherOwner("turn", Path.of("/var/lib/trestle"), "root", false));
+                UnreachableNodeDiagnosis.explainOtherOwner("turn", Path.of("/var/lib/trestle"), "root", false));
     }
 
     /** A node started by root would create files that the node's own user cannot write. */
@@ -43,8 +43,8 @@ final class NodeUnreachableTest {
     void anyUserCanSeeThatANodeIsRunning() throws Exception {
         Path socket = directory.resolve(ConsoleServer.SOCKET);
         try (ConsoleServer server = ConsoleServer.open(directory, 1, (invocation, terminal) -> 0)) {
-            assertTrue(NodeUnreachable.listens(socket));
-            assertFalse(NodeUnreachable.listens(directory.resolve("other.sock")));
+            assertTrue(UnreachableNodeDiagnosis.listens(socket));
+            assertFalse(UnreachableNodeDiagnosis.listens(directory.resolve("other.sock")));
         }
     }
 }

@@ -5,7 +5,7 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.StanzaError;
 
 /** Wraps a handler that stores data for an account, and refuses anonymous users (XEP-0175) and guests. */
-public record AccountsOnly(Accounts accounts, IqHandler handler) implements IqHandler {
+public record AccountsOnlyIqHandler(Accounts accounts, IqHandler handler) implements IqHandler {
     public static final StanzaError REFUSAL =
             StanzaError.of(StanzaError.Condition.NOT_ALLOWED, "nothing is stored for anonymous users and guests");
 

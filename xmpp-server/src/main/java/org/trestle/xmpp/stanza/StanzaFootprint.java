@@ -4,7 +4,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.jid.Jid;
 
 /** Estimates the heap that a stanza takes in a queue. The peer controls its attributes as well as its payload. */
-final class Footprint {
+final class StanzaFootprint {
     /** The fixed overhead: the stanza object, its payload object, a short ID, and the queue's entry. */
     private static final int OVERHEAD_BYTES = 256;
 
@@ -16,7 +16,7 @@ final class Footprint {
     /** An address keeps its parts, its bare and full texts and its encoded form, with up to two bytes per character. */
     private static final int JID_BYTES_PER_CHAR = 6;
 
-    private Footprint() {}
+    private StanzaFootprint() {}
 
     static int of(Stanza stanza) {
         return OVERHEAD_BYTES

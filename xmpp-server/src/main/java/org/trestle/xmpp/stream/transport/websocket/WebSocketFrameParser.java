@@ -17,7 +17,7 @@ import org.trestle.xmpp.xml.XmlLimits;
  * Parses WebSocket frames, each of which contains one element as a separate document (RFC 7395 3.3.3). {@code <open/>}
  * is the stream header, and {@code <close/>} ends the stream.
  */
-final class FramedElements {
+final class WebSocketFrameParser {
     static final String FRAMING = "urn:ietf:params:xml:ns:xmpp-framing";
 
     /**
@@ -39,7 +39,7 @@ final class FramedElements {
     private boolean broken;
     private long waitingBytes;
 
-    FramedElements(XmlLimits limits) {
+    WebSocketFrameParser(XmlLimits limits) {
         tokenizer = new Tokenizer(limits);
         tokenizer.append(Unpooled.wrappedBuffer(SYNTHETIC_ROOT));
         tokenizer.next();

@@ -10,7 +10,7 @@ import org.trestle.xmpp.jid.Jid;
  * Tracks how much of one endpoint's queue each anonymous sender has filled, so that none of them can use the queue up. Only stanzas
  * that were added to a large queue are tracked. Confined to the event loop of the endpoint.
  */
-final class AnonymousShares {
+final class AnonymousQueueUsage {
     /**
      * One queued stanza of an anonymous sender. {@code position} is the value of {@link EndpointMemory#releasedTotal}
      * at which the stanza has left the queue.

@@ -9,11 +9,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * Explains why no node answers in a data directory, as far as the current user can find out, and suggests a command.
  */
-final class NodeUnreachable {
+final class UnreachableNodeDiagnosis {
     /** Lists all Unix sockets of the host with their paths. Every user may read it. */
     private static final Path SOCKETS = Path.of("/proc/net/unix");
 
-    private NodeUnreachable() {}
+    private UnreachableNodeDiagnosis() {}
 
     static String explain(String program, Path directory, Path socket) throws IOException {
         Path firstInaccessible = firstInaccessible(directory);

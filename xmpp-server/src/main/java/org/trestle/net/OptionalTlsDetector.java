@@ -11,14 +11,14 @@ import java.util.function.Supplier;
  * Lets one port serve both TLS and a plaintext protocol. The first byte decides: 0x16 starts a TLS handshake (RFC 8446
  * 5.1) and never starts text.
  */
-public final class TlsOrPlain extends ChannelInboundHandlerAdapter {
+public final class OptionalTlsDetector extends ChannelInboundHandlerAdapter {
     private static final byte TLS_HANDSHAKE = 0x16;
 
     private final Supplier<SslHandler> tls;
     private final Consumer<ChannelHandlerContext> plain;
 
     /** @param plain called for a plaintext connection, before its first byte is passed on */
-    public TlsOrPlain(Supplier<SslHandler> tls, Consumer<ChannelHandlerContext> plain) {
+    public OptionalTlsDetector(Supplier<SslHandler> tls, Consumer<ChannelHandlerContext> plain) {
         this.tls = tls;
         this.plain = plain;
     }

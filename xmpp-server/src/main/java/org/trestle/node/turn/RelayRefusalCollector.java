@@ -15,13 +15,13 @@ import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.relay.RelayRefusal;
 
 /** Collects the refusals of the relays on all nodes, because a client may use any of them. Thread-safe. */
-public final class ClusterRefusalQuery {
+public final class RelayRefusalCollector {
     private static final String SUBJECT = "turn.refusals";
 
     /** The overall timeout, which exceeds the timeout for a single node. */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-    private final ClusterQuery everyone;
+    private final ClusterQuery clusterQuery;
 
     /**
      * The refusals of one relay with one cause and one client address.
@@ -30,16 +30,18 @@ public final class ClusterRefusalQuery {
      */
     record NodeRefusal(String node, int code, RefusalSummary<String> line) {}
 
-    public ClusterRefusalQuery(RelayEventLogger journal, Cluster cluster) {
-        this.everyone = new ClusterQuery(cluster);
-        everyone.register(
+    public RelayRefusalCollector(RelayEventLogger journal, Cluster cluster) {
+        this.clusterQuery = new ClusterQuery(cluster);
+        clusterQuery.register(
                 SUBJECT,
-                () -> journal.refusals().stream().map(ClusterRefusalQuery::row).toList());
+                () -> journal.refusals().stream()
+                        .map(RelayRefusalCollector::row)
+                        .toList());
     }
 
     /** Returns the refusals, most recent first. */
     List<NodeRefusal> all(Request request) throws ConsoleException {
-        ClusterQuery.Replies answers = Await.done(everyone.query(SUBJECT), TIMEOUT);
+        ClusterQuery.Replies answers = Await.done(clusterQuery.query(SUBJECT), TIMEOUT);
         answers.unresponsive()
                 .forEach(name -> request.progress(name + " does not answer: its relay's refusals are not shown"));
         return answers.rows().entrySet().stream()

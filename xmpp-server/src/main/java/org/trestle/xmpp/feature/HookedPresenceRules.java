@@ -14,8 +14,8 @@ import org.trestle.xmpp.stanza.Presence;
  * Decorates the presence rules with the features' hooks. A subscription that a hook rejects is refused by the router
  * like any other stanza, and listeners are notified of available sessions.
  */
-record HookedPresence(
-        PresenceRules rules, RouteHooks hooks, StanzaRouter switchboard, List<Consumer<ClientSession>> listeners)
+record HookedPresenceRules(
+        PresenceRules rules, RouteHooks hooks, StanzaRouter router, List<Consumer<ClientSession>> listeners)
         implements PresenceRules {
 
     @Override
@@ -39,7 +39,7 @@ record HookedPresence(
         if (hooks.applyFilters(sent, session) == null) {
             rules.subscription(session, sent);
         } else {
-            switchboard.route(sent, session);
+            router.route(sent, session);
         }
     }
 

@@ -20,14 +20,14 @@ import org.trestle.node.edge.link.LinkState;
  *
  * @param silent the edges whose addresses are unknown, because this node has not reached them since it started
  */
-record OutsideZone(List<String> records, List<String> silent) {
-    static final Fields<OutsideZone> FIELDS = Fields.<OutsideZone>of()
-            .with("records", Schema.list(Schema.TEXT), OutsideZone::records)
-            .with("missingEdges", Schema.list(Schema.TEXT), OutsideZone::silent)
-            .withText(OutsideZone::text);
+record PublicDnsRecords(List<String> records, List<String> silent) {
+    static final Fields<PublicDnsRecords> FIELDS = Fields.<PublicDnsRecords>of()
+            .with("records", Schema.list(Schema.TEXT), PublicDnsRecords::records)
+            .with("missingEdges", Schema.list(Schema.TEXT), PublicDnsRecords::silent)
+            .withText(PublicDnsRecords::text);
 
     /** @param domains the XMPP domains, whose SRV records lead native clients to the first published name */
-    static OutsideZone of(List<LinkState> links, List<PublishedName> published, List<String> domains) {
+    static PublicDnsRecords of(List<LinkState> links, List<PublishedName> published, List<String> domains) {
         List<EdgeProfile> edges = links.stream()
                 .flatMap(link -> Stream.ofNullable(link.profile()))
                 .toList();
@@ -52,7 +52,7 @@ record OutsideZone(List<String> records, List<String> silent) {
                 }
             }
         }
-        return new OutsideZone(
+        return new PublicDnsRecords(
                 List.copyOf(records),
                 links.stream()
                         .filter(link -> link.profile() == null)

@@ -5,7 +5,7 @@ import java.util.HexFormat;
 import org.trestle.xmpp.jid.FullJid;
 
 /** Generates unpredictable session IDs and server-assigned resources. Thread-safe. */
-final class RandomNames {
+final class RandomIdGenerator {
     private final SecureRandom random = new SecureRandom();
 
     String of(int bytes) {

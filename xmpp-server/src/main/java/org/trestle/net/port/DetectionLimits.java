@@ -12,19 +12,19 @@ import org.trestle.net.admission.HandshakeGate;
  * @param decision the timeout for detection, including the PROXY header and TLS (default 10 s)
  * @param gate admits the TLS handshakes of all ports of the node
  */
-public record SharedLimits(int undecided, int undecidedPerAddress, Duration decision, HandshakeGate gate) {
-    public static final SharedLimits DEFAULT = new SharedLimits(10_000, 100, Duration.ofSeconds(10));
+public record DetectionLimits(int undecided, int undecidedPerAddress, Duration decision, HandshakeGate gate) {
+    public static final DetectionLimits DEFAULT = new DetectionLimits(10_000, 100, Duration.ofSeconds(10));
 
     /** Creates limits that admit every TLS handshake immediately. */
-    public SharedLimits(int undecided, int undecidedPerAddress, Duration decision) {
+    public DetectionLimits(int undecided, int undecidedPerAddress, Duration decision) {
         this(undecided, undecidedPerAddress, decision, HandshakeGate.unlimited());
     }
 
-    public SharedLimits withGate(HandshakeGate shared) {
-        return new SharedLimits(undecided, undecidedPerAddress, decision, shared);
+    public DetectionLimits withGate(HandshakeGate shared) {
+        return new DetectionLimits(undecided, undecidedPerAddress, decision, shared);
     }
 
-    public SharedLimits {
+    public DetectionLimits {
         if (undecided < 1 || undecidedPerAddress < 1 || decision.isNegative() || decision.isZero()) {
             throw new IllegalArgumentException("the limits of a shared port must be positive");
         }

@@ -11,7 +11,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.xmpp.jid.BareJid;
 
 /** Stores one JSON object per meeting for a service. An empty object has no row. Thread-safe. */
-public final class JsonData {
+public final class JsonMeetingData {
 
     /** Called for each change on every node, in log order, on the thread that applies the log. */
     @FunctionalInterface
@@ -21,13 +21,13 @@ public final class JsonData {
 
     private final MeetingData data;
 
-    JsonData(MeetingData data) {
+    JsonMeetingData(MeetingData data) {
         this.data = data;
     }
 
     /** Returns the same data, with changes counting against the sender's quota; see {@link MeetingData#chargedTo}. */
-    public JsonData chargedTo(MeetingRequest request) {
-        return new JsonData(data.chargedTo(request));
+    public JsonMeetingData chargedTo(MeetingRequest request) {
+        return new JsonMeetingData(data.chargedTo(request));
     }
 
     /** Returns a copy that the caller may modify. */

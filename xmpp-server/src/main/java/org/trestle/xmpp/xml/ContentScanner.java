@@ -1,11 +1,11 @@
 package org.trestle.xmpp.xml;
 
 /** Validates the text between tags. The methods are stateless and return the position at which they stopped. */
-final class ContentScan {
+final class ContentScanner {
     /** The length of {@code ]]>}. */
     static final int CDATA_END = 3;
 
-    private ContentScan() {}
+    private ContentScanner() {}
 
     /** Scans to the next {@code <}, or until more bytes are needed. */
     static int text(byte[] in, int from, int stop) {

@@ -9,7 +9,7 @@ import org.trestle.xmpp.policy.PeerPriorities;
 import org.trestle.xmpp.policy.SessionLimits;
 
 /** The dependencies that the parts of the router share. */
-public record RouterParts(
+public record RouterDependencies(
         Cluster cluster,
         LocalDomains domains,
         Endpoints endpoints,

@@ -5,11 +5,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /** Tracks the most recently accepted open connections of one event loop, up to a fixed number. */
-final class RecentArrivals<T> {
+final class RecentConnections<T> {
     private final Set<T> oldestFirst = new LinkedHashSet<>();
     private final int limit;
 
-    RecentArrivals(int limit) {
+    RecentConnections(int limit) {
         this.limit = Math.max(1, limit);
     }
 

@@ -15,10 +15,10 @@ import org.trestle.node.sessions.TextRows;
 import org.trestle.node.shell.ConsoleException;
 
 /** Encodes rows of strings as one word that an operator can copy between terminals. The encoding has a checksum. */
-final class CompactText {
+final class CopyableTextCodec {
     private static final int MAX_DECODED_BYTES = 128 << 10;
 
-    private CompactText() {}
+    private CopyableTextCodec() {}
 
     static String encode(String prefix, List<List<String>> rows) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();

@@ -17,7 +17,7 @@ import org.trestle.xmpp.xml.Token;
 import org.trestle.xmpp.xml.Tokenizer;
 import org.trestle.xmpp.xml.XmlLimits;
 
-final class FootprintTest {
+final class StanzaFootprintTest {
     private static Message message(@Nullable Jid to, @Nullable String id) {
         return new Message(Message.Type.CHAT, to, null, id, null, Payload.EMPTY);
     }

@@ -17,7 +17,7 @@ import java.util.List;
  * Registers the state machine as an Atomix primitive type, and creates a new service for each start and each snapshot.
  */
 @SuppressWarnings("rawtypes") // Atomix's own signatures are raw
-final class MachineType implements PrimitiveType, PrimitiveTypeRegistry {
+final class StateMachineType implements PrimitiveType, PrimitiveTypeRegistry {
     static final String NAME = "trestle";
     static final String SERVICE = "state";
 
@@ -31,7 +31,7 @@ final class MachineType implements PrimitiveType, PrimitiveTypeRegistry {
 
     private final ReplicatedMachine replica;
 
-    MachineType(ReplicatedMachine replica) {
+    StateMachineType(ReplicatedMachine replica) {
         this.replica = replica;
     }
 
@@ -55,7 +55,7 @@ final class MachineType implements PrimitiveType, PrimitiveTypeRegistry {
 
     @Override
     public PrimitiveService newService(ServiceConfig config) {
-        return new MachineService(replica, SERIALIZER);
+        return new StateMachineService(replica, SERIALIZER);
     }
 
     @Override

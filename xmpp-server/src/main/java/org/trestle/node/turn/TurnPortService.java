@@ -15,18 +15,19 @@ import org.trestle.turn.net.TurnTls;
  * Serves TURN clients on the port that TURN shares with XMPP and HTTPS.
  *
  * @param tls the same TLS context as on the relay's own ports
- * @param certified tests whether a server name and an address match the relay's certificate and no XMPP certificate of
+ * @param matchesCertificate tests whether a server name and an address match the relay's certificate and no XMPP certificate of
  *     the node
- * @param taker hands a connection over to the relay; see {@link TurnService#adopt}
+ * @param adopter hands a connection over to the relay; see {@link TurnService#adopt}
  */
-public record TurnOnPort(SslContext tls, BiPredicate<@Nullable String, String> certified, Taker taker)
+public record TurnPortService(
+        SslContext tls, BiPredicate<@Nullable String, String> matchesCertificate, ConnectionAdopter adopter)
         implements PortService {
 
     /** Moves a connection to an event loop of the relay. Returns null if the relay is not running. */
     @FunctionalInterface
-    public interface Taker {
+    public interface ConnectionAdopter {
         @Nullable
-        CompletionStage<Void> adopt(Channel channel, RelayServer.AdoptedConnection whose);
+        CompletionStage<Void> adopt(Channel channel, RelayServer.AdoptedConnection connection);
     }
 
     @Override
@@ -46,7 +47,7 @@ public record TurnOnPort(SslContext tls, BiPredicate<@Nullable String, String> c
 
     @Override
     public boolean matchesWithoutAlpn(@Nullable String serverName, String address) {
-        return certified.test(serverName, address);
+        return matchesCertificate.test(serverName, address);
     }
 
     /** Detects the STUN magic cookie (RFC 8489 section 5), with which every TURN client begins. */
@@ -57,7 +58,7 @@ public record TurnOnPort(SslContext tls, BiPredicate<@Nullable String, String> c
 
     @Override
     public @Nullable CompletionStage<Void> takeOver(Channel channel, Caller caller) {
-        return taker.adopt(
+        return adopter.adopt(
                 channel,
                 new RelayServer.AdoptedConnection(
                         caller.encrypted(),

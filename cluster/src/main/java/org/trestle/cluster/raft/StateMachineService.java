@@ -13,12 +13,12 @@ import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
 
 /** Adapts the state machine to Atomix's service interface. There is one per node, and it runs on the apply thread. */
-final class MachineService implements PrimitiveService {
+final class StateMachineService implements PrimitiveService {
     private final ReplicatedMachine replica;
     private final Serializer serializer;
     private @Nullable ServiceContext context;
 
-    MachineService(ReplicatedMachine replica, Serializer serializer) {
+    StateMachineService(ReplicatedMachine replica, Serializer serializer) {
         this.replica = replica;
         this.serializer = serializer;
     }

@@ -9,18 +9,18 @@ import org.trestle.node.diagnostics.log.LogBuffer;
 import org.trestle.node.diagnostics.log.LogLine;
 
 /** Provides the activity monitor of a node with some recorded activity and a stopped clock. */
-public final class FakeWatch implements Timers {
+public final class FakeActivityMonitor implements Timers {
     Instant now = Instant.parse("2026-11-21T15:30:00Z");
     final SimpleMeterRegistry registry = new SimpleMeterRegistry();
     final ActivityMonitor watch;
 
-    FakeWatch(Cluster cluster, BridgeLocations bridges) {
+    FakeActivityMonitor(Cluster cluster, BridgeLocations bridges) {
         watch = new ActivityMonitor(cluster, this, new MeterReader(registry), bridges, new LogBuffer());
     }
 
     /** Returns a monitor after an hour with ten logins and one refusal. */
     public static ActivityMonitor of(Cluster cluster, BridgeLocations bridges) {
-        FakeWatch node = new FakeWatch(cluster, bridges);
+        FakeActivityMonitor node = new FakeActivityMonitor(cluster, bridges);
         node.count(0);
         node.watch.sample();
         node.now = node.now.plusSeconds(10);

@@ -27,7 +27,7 @@ import org.trestle.xmpp.xml.Element;
  * Pushes changes of the services to requesters that are still connected to this node. Changes that occur close together
  * are combined, and recipients are served in batches so that no event loop is delayed.
  */
-final class ServicesPush {
+final class ServiceUpdatePusher {
     /** Changes within this time are combined into one push. */
     static final Duration COALESCE_DELAY = Duration.ofMillis(200);
 
@@ -74,13 +74,13 @@ final class ServicesPush {
     /** The content of a push. */
     private record Changes(List<Service> added, List<Service> deleted, List<Service> modified) {}
 
-    ServicesPush(FeatureContext context, ExternalServices services) {
+    ServiceUpdatePusher(FeatureContext context, ExternalServices services) {
         this.context = context;
         this.services = services;
         this.announced = new LinkedHashSet<>(services.services());
     }
 
-    void asked(Iq request, @Nullable String type) {
+    void subscribe(Iq request, @Nullable String type) {
         Jid requester = request.from();
         Jid server = request.to();
         if (requester == null || server == null || (type != null && type.length() > MAX_TYPE_CHARS)) {
@@ -160,29 +160,29 @@ final class ServicesPush {
         return true;
     }
 
-    private void push(Subscriber asked, Changes changes) {
-        var logins = services.logins(asked.requester().bare().toString());
+    private void push(Subscriber subscribe, Changes changes) {
+        var logins = services.logins(subscribe.requester().bare().toString());
         List<Element> elements = new ArrayList<>();
-        describe(elements, asked, changes.added(), logins, "add");
-        describe(elements, asked, changes.modified(), logins, "modify");
-        describe(elements, asked, changes.deleted(), service -> null, "delete");
+        describe(elements, subscribe, changes.added(), logins, "add");
+        describe(elements, subscribe, changes.modified(), logins, "modify");
+        describe(elements, subscribe, changes.deleted(), service -> null, "delete");
         if (elements.isEmpty()) {
             return;
         }
-        Element.Builder list = Element.of("services", ExtDiscoFeature.NAMESPACE).attribute("type", asked.type());
+        Element.Builder list = Element.of("services", ExtDiscoFeature.NAMESPACE).attribute("type", subscribe.type());
         elements.forEach(list::child);
         String id = "extdisco-" + pushes.incrementAndGet();
-        context.router().route(Iq.of(Iq.Type.SET, asked.server(), asked.requester(), id, list.build()), null);
+        context.router().route(Iq.of(Iq.Type.SET, subscribe.server(), subscribe.requester(), id, list.build()), null);
     }
 
     private static void describe(
             List<Element> into,
-            Subscriber asked,
+            Subscriber subscribe,
             List<Service> services,
             ExternalServices.Logins logins,
             String action) {
         for (Service service : services) {
-            if (asked.type() == null || asked.type().equals(service.type())) {
+            if (subscribe.type() == null || subscribe.type().equals(service.type())) {
                 into.add(ServiceElements.element(service, logins.of(service), action));
             }
         }

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.turn.probe.ProbeLogin;
 
-final class CompactTextTest {
+final class CopyableTextCodecTest {
     private static final OutsideReport REPORT = new OutsideReport(
             "2001:db8::7",
             Instant.ofEpochMilli(1_000),
@@ -63,13 +63,13 @@ final class CompactTextTest {
                     .limit(random.nextInt(8))
                     .collect(Collectors.toCollection(ArrayList::new));
             rows.add(List.of("TURN_UDP", "host", "no port"));
-            assertThrows(ConsoleException.class, () -> OutsideReport.decode(CompactText.encode("report-", rows)));
+            assertThrows(ConsoleException.class, () -> OutsideReport.decode(CopyableTextCodec.encode("report-", rows)));
         }
     }
 
     @Test
     void aCompressedFloodIsRefused() {
-        String text = CompactText.encode("report-", List.of(List.of("x".repeat(1 << 20))));
+        String text = CopyableTextCodec.encode("report-", List.of(List.of("x".repeat(1 << 20))));
         ConsoleException refused = assertThrows(ConsoleException.class, () -> OutsideReport.decode(text));
         assertEquals("the probe report is larger than 128 KiB", refused.getMessage());
     }

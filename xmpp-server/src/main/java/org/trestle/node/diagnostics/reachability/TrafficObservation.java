@@ -13,7 +13,7 @@ import org.trestle.node.console.DurationText;
  * @param source the sender's address
  * @param detail for relay traffic, the relay's advertised address at that time; for {@link Kind#JOIN_HOST}, the host
  */
-record Sighting(Kind kind, int port, String source, String detail, Duration age) {
+record TrafficObservation(Kind kind, int port, String source, String detail, Duration age) {
 
     enum Kind {
         /** A TCP connection from outside. */
@@ -36,11 +36,11 @@ record Sighting(Kind kind, int port, String source, String detail, Duration age)
     }
 
     /** Decodes a row. The result is empty for a row of another type. */
-    static Optional<Sighting> of(List<String> row) {
+    static Optional<TrafficObservation> of(List<String> row) {
         return Stream.of(Kind.values())
                 .filter(kind -> kind.name().equals(row.get(0)))
                 .findFirst()
-                .map(kind -> new Sighting(
+                .map(kind -> new TrafficObservation(
                         kind,
                         Integer.parseInt(row.get(1)),
                         row.get(2),

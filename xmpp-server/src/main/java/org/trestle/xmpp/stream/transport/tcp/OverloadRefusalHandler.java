@@ -22,7 +22,7 @@ import org.trestle.xmpp.stream.StreamXml;
  * Refuses clients on the listening channel while the handshake queue is full. The connection never gets a pipeline or an event loop,
  * which keeps a refusal far cheaper than a login. Without a native transport, the stream refuses the client instead.
  */
-final class EarlyRefusal extends ChannelInboundHandlerAdapter {
+final class OverloadRefusalHandler extends ChannelInboundHandlerAdapter {
     /** A whole stream that only reports the overload (RFC 6120 4.9.1.2). Nothing is authenticated with its ID. */
     private static final byte[] STREAM = (StreamXml.open(ServerHeader.toClient("overloaded", null, null))
                     + StreamXml.error(StreamError.OVERLOADED)
@@ -46,7 +46,7 @@ final class EarlyRefusal extends ChannelInboundHandlerAdapter {
 
     private int passedBefore;
 
-    EarlyRefusal(HandshakeGate gate, ProxyProtocol proxies) {
+    OverloadRefusalHandler(HandshakeGate gate, ProxyProtocol proxies) {
         this.proxies = proxies;
         this.gate = gate;
         ByteBuf bytes = TlsRefusal.alert();
@@ -89,7 +89,7 @@ final class EarlyRefusal extends ChannelInboundHandlerAdapter {
             boolean tls = socket.read(input, 0, MAX_FIRST_BYTES) > 0 && input.get(0) == TlsRefusal.HANDSHAKE_RECORD;
             ByteBuffer answer = tls ? alert : stream;
             socket.write(answer, 0, answer.capacity());
-        } catch (IOException gone) {
+        } catch (IOException failure) {
             // The client has already left.
         } finally {
             client.unsafe().closeForcibly();

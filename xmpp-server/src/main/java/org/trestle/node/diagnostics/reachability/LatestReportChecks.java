@@ -11,7 +11,7 @@ import org.trestle.node.diagnostics.outside.OutsideCheck;
 import org.trestle.node.diagnostics.outside.OutsideCheck.Subject;
 
 /** The checks of the newest probe report and the newest browser report that any node holds. */
-record ReportedChecks(List<Reported> all) {
+record LatestReportChecks(List<Reported> all) {
 
     /** A check and the report that contains it. */
     record Reported(OutsideCheck check, ReceivedReport report) {
@@ -20,7 +20,7 @@ record ReportedChecks(List<Reported> all) {
         }
     }
 
-    static ReportedChecks of(List<NodeEvidence> nodes) {
+    static LatestReportChecks of(List<NodeEvidence> nodes) {
         List<ReceivedReport> newestFirst = nodes.stream()
                 .flatMap(node -> node.reports().stream())
                 .sorted(Comparator.comparing(ReceivedReport::age))
@@ -32,7 +32,7 @@ record ReportedChecks(List<Reported> all) {
                 received.report().checks().forEach(check -> all.add(new Reported(check, received)));
             }
         }
-        return new ReportedChecks(all);
+        return new LatestReportChecks(all);
     }
 
     List<Reported> about(Subject subject) {

@@ -9,11 +9,11 @@ import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.Subscription;
 
 /** Counts the sessions of guests and anonymous users on this node. */
-final class GuestSessions implements AutoCloseable {
+final class GuestSessionCounter implements AutoCloseable {
     private final Set<String> sessions = ConcurrentHashMap.newKeySet();
     private final Subscription subscription;
 
-    GuestSessions(Cluster cluster, Accounts accounts) {
+    GuestSessionCounter(Cluster cluster, Accounts accounts) {
         this.subscription = cluster.directory().listen(new Directory.Listener() {
             @Override
             public void bound(Binding binding) {
