@@ -29,7 +29,7 @@ public record LogTuning(
 
     public LogTuning {
         if (heartbeat.multipliedBy(3).compareTo(election) > 0) {
-            throw new IllegalArgumentException("the election time-out must be at least three heartbeats");
+            throw new IllegalArgumentException("the election timeout must be at least three heartbeats");
         }
     }
 

@@ -38,7 +38,7 @@ public record ClusterSettings(
             throw new IllegalArgumentException("a node's name is 1 to 64 visible characters, not \"" + name + "\"");
         }
         if (lease.compareTo(tuning.election()) < 0) {
-            throw new IllegalArgumentException("the lease must not be shorter than the election time-out");
+            throw new IllegalArgumentException("the lease must not be shorter than the election timeout");
         }
         tuning = tuning.forLease(lease);
     }
