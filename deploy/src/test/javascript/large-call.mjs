@@ -9,6 +9,8 @@ const [count, call, ...rest] = process.argv.slice(2);
 const nodes = rest.slice(0, 3), pictures = rest[3];
 const NAMES = ["Ann", "Ben", "Cyd", "Dana Delacroix-Fontaine", "Eli", "Fay", "Gus", "Hana", "Ivo", "Jun", "Kai", "Lena"];
 const TIMEOUT = Number(process.env.TRESTLE_STEP_MILLIS ?? 90_000);
+/** Only the first pages decode media. Two cores cannot decode the 132 videos of twelve participants. */
+const WATCHED_PAGES = 3;
 const SMALL_WINDOW = { width: 420, height: 320 }, LARGE_WINDOW = { width: 1100, height: 700 };
 /** Ben's camera is the smallest that a browser encodes in two layers. The others send a single one. */
 const SIMULCAST_CAMERA = { width: 480, height: 270 }, TINY_CAMERA = { width: 96, height: 72 };
@@ -19,6 +21,7 @@ const browser = await launch();
 const errors = [];
 const pages = [];
 
+const watched = () => pages.slice(0, WATCHED_PAGES);
 const passed = (step) => console.log(`OK ${step}`);
 const click = (page, name) => page.getByRole("button", { name }).first().click();
 const until = (page, condition, argument) => page.waitForFunction(condition, argument, { polling: 200 });
@@ -28,13 +31,13 @@ async function join(index) {
   const name = NAMES[index] ?? `Guest ${index}`;
   const context = await visitor(browser, { viewport: SMALL_WINDOW });
   context.setDefaultTimeout(TIMEOUT);
-  const camera = { ...(name === "Ben" ? SIMULCAST_CAMERA : TINY_CAMERA), frameRate: Number(count) > 3 ? 2 : 5 };
-  await context.addInitScript(observe, { camera, color: `hsl(${index * 77} 35% 60%)`, hasAudio: index < 3 });
+  const camera = { ...(name === "Ben" ? SIMULCAST_CAMERA : TINY_CAMERA), frameRate: Number(count) > WATCHED_PAGES ? 2 : 5 };
+  await context.addInitScript(observe, { camera, color: `hsl(${index * 77} 35% 60%)`, isWatched: index < WATCHED_PAGES });
   const page = await context.newPage();
   page.on("pageerror", (error) => errors.push(`${name}: ${error}`));
   page.on("console", (line) => {
     if (line.text().includes("Content Security Policy")) errors.push(`${name}: ${line.text()}`);
-    else if (line.type() === "warning") console.log(`${new Date().toISOString()} ${name}: ${line.text()}`);
+    else if (line.text().includes("connection has")) console.log(`${new Date().toISOString()} ${name}: ${line.text()}`);
   });
   await page.goto(`${nodes[index % nodes.length]}/${call}${index < 2 ? "?relay" : ""}`);
   if (name === "Ann") await click(page, "Sign in");
@@ -47,8 +50,8 @@ async function join(index) {
   return page;
 }
 
-/** Waits until every page has shown a frame of every other participant after the given time. */
-const allSeeAll = (after) => Promise.all(pages.map((page) => until(page, ([others, time]) => {
+/** Waits until every watched page has shown a frame of every other participant after the given time. */
+const allSeeAll = (after) => Promise.all(watched().map((page) => until(page, ([others, time]) => {
   const tiles = window.tiles();
   return tiles.length === others && tiles.every(({ lastFrame }) => lastFrame > time);
 }, [pages.length - 1, after])));
@@ -83,7 +86,7 @@ async function setSpeakerView(page, wanted) {
 async function meet() {
   for (let index = 0; index < Number(count); index++) await join(index);
   await allSeeAll(Date.now());
-  for (const page of pages) {
+  for (const page of watched()) {
     const paths = await page.evaluate(() => window.paths());
     if (paths.length !== 2) throw new Error(`a page needs two connections, but has: ${paths}`);
     if (page === pages[0] && paths.some((path) => path !== "relay-relay")) throw new Error(`Janus does not use a relay: ${paths}`);
@@ -162,10 +165,10 @@ async function survive(victim) {
   console.log(`KILL ${victim.toUpperCase()}`);
   await answers.next();
   await allSeeAll(Date.now() + SETTLE_MILLIS);
-  const tiles = (await Promise.all(pages.map((page) => page.evaluate(() => window.tiles())))).flat();
+  const tiles = (await Promise.all(watched().map((page) => page.evaluate(() => window.tiles())))).flat();
   const resumed = Math.max(...tiles.map(({ playingSince }) => playingSince));
   if (resumed < start) throw new Error(`the loss of ${victim} interrupted no video, so nothing was tested`);
-  console.log(`measured: all ${tiles.length} videos of ${pages.length} participants play again ${resumed - start} ms after kill -9 of ${victim}`);
+  console.log(`measured: all ${tiles.length} watched videos in a call of ${pages.length} play again ${resumed - start} ms after kill -9 of ${victim}`);
   passed(`survived the loss of ${victim}`);
 }
 
@@ -177,7 +180,7 @@ async function attempt(step) {
   } catch (failure) {
     console.log(`FAILED ${String(failure.stack).replace(/\n/g, " ")}`);
     const state = async () => JSON.stringify([Date.now(), await window.paths(), window.tiles(), document.body.innerText]);
-    for (const page of pages.slice(0, 3)) console.log("a page shows:", await page.evaluate(state).catch(() => "nothing"));
+    for (const page of watched()) console.log("a page shows:", await page.evaluate(state).catch(() => "nothing"));
     return false;
   }
 }

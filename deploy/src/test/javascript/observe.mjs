@@ -1,10 +1,10 @@
 // Gives a call page small capture devices, and reports what its tiles play. It runs in the page, before the page's own scripts.
 
 /**
- * A page without audio neither captures nor receives any, which saves the CPU time that a large call needs.
- * @param {{camera: {width: number, height: number, frameRate: number}, color: string, hasAudio: boolean}} devices
+ * A page that is not watched sends only video and declines what it is offered, which saves the CPU time that a large call needs.
+ * @param {{camera: {width: number, height: number, frameRate: number}, color: string, isWatched: boolean}} devices
  */
-export function observe({ camera, color, hasAudio }) {
+export function observe({ camera, color, isWatched }) {
   /** A video that shows no frame for this long counts as interrupted. */
   const GAP_MILLIS = 1_000;
   const screenWidth = 400;
@@ -19,7 +19,7 @@ export function observe({ camera, color, hasAudio }) {
     }
 
     setLocalDescription() {
-      const unwanted = (each) => !hasAudio && each.direction === "recvonly" && each.receiver.track.kind === "audio";
+      const unwanted = (each) => !isWatched && each.direction === "recvonly";
       for (const each of this.getTransceivers().filter(unwanted)) each.direction = "inactive";
       return super.setLocalDescription();
     }
@@ -49,7 +49,7 @@ export function observe({ camera, color, hasAudio }) {
   };
 
   MediaDevices.prototype.getUserMedia = async ({ audio, video }) =>
-    new MediaStream([...(audio && hasAudio ? [hum()] : []), ...(video ? [paint(camera, color)] : [])]);
+    new MediaStream([...(audio && isWatched ? [hum()] : []), ...(video ? [paint(camera, color)] : [])]);
 
   MediaDevices.prototype.getDisplayMedia = async () => new MediaStream([paint({ width: screenWidth, height: 240, frameRate: 5 }, "white")]);
 
