@@ -2,9 +2,7 @@ package org.trestle.cluster.liveness;
 
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
@@ -23,7 +21,7 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerTransport;
 
 /**
- * Decides whether this node may serve and, on the leader, which members are lost.
+ * Decides whether this node may serve and, on the leader, which members are lost ({@link LostMemberDetector}).
  *
  * <p>A node serves while it has heard from a quorum within the lease and its announced epoch has not ended. The leader
  * declares a member lost after it has been silent for lease plus margin, or immediately if its process has exited or
@@ -43,7 +41,9 @@ public final class Liveness implements AutoCloseable {
     private static final int PAUSE_LEASE_DIVISOR = 8;
 
     private static final Logger LOG = LoggerFactory.getLogger(Liveness.class);
-    private static final long NONE = 0;
+
+    /** The epoch of a node that has not announced one. */
+    static final long NONE = 0;
 
     private final PeerTransport transport;
     private final ReplicatedLog log;
@@ -56,9 +56,8 @@ public final class Liveness implements AutoCloseable {
     private final MemberPinger pings;
     private final AppliedIndexReporter position;
     private final ApplyWaitQueue waiting;
+    private final LostMemberDetector lostMembers;
     private final List<Consumer<Boolean>> listeners = new ArrayList<>();
-    private final Map<NodeId, Epoch> epochs = new HashMap<>();
-    private final Map<NodeId, Long> declaring = new HashMap<>();
     private final AtomicBoolean reportScheduled = new AtomicBoolean();
     private final AtomicLong applied = new AtomicLong();
     private final Subscription changes;
@@ -78,21 +77,11 @@ public final class Liveness implements AutoCloseable {
 
     private volatile long lastPaused;
     private volatile @Nullable Fence fence;
-    private long leadingSince;
-    private boolean leading;
     private Timers.@Nullable Timer tick;
     /** The current ping interval. */
     private volatile Duration pingInterval;
     /** When the next ping round is due. */
     private long round;
-    /** The earliest time at which a silent member must be declared lost. */
-    private long nextLossDeadline;
-
-    /**
-     * Another member's epoch, and the time at which this leader first saw it. When the leader decides whether the
-     * member is lost, it counts only the silence after that time.
-     */
-    private record Epoch(long number, long since) {}
 
     /**
      * Describes how this node fenced itself after a whole lease without quorum contact, which ended its epoch.
@@ -125,6 +114,7 @@ public final class Liveness implements AutoCloseable {
         pings = new MemberPinger(
                 transport, members, timers, lease.ping(), applied::get, this::scheduleEvaluation, this::onPingResponse);
         position = new AppliedIndexReporter(transport, members, pings, applied::get, loop, this::onIndexReported);
+        lostMembers = new LostMemberDetector(transport, members, pings, announcer, lease, loop);
         applied.set(log.status().appliedIndex());
         lastQuorum = timers.nanos();
         pingInterval = lease.ping();
@@ -184,7 +174,8 @@ public final class Liveness implements AutoCloseable {
      */
     private long pause(long now) {
         long pause = serving ? pingInterval.toNanos() : lease.lease().toNanos() / CHECKS_PER_LEASE;
-        for (long left : new long[] {round - now, lastQuorum + lease.lease().toNanos() - now, nextLossDeadline - now}) {
+        long[] remaining = {round - now, lastQuorum + lease.lease().toNanos() - now, lostMembers.nextDeadline() - now};
+        for (long left : remaining) {
             pause = left > 0 ? Math.min(pause, left) : pause;
         }
         return pause;
@@ -267,7 +258,7 @@ public final class Liveness implements AutoCloseable {
             gaps++;
             // The time during which this node was paused or had no quorum must not count as silence of the other
             // members.
-            leading = false;
+            lostMembers.stopLeading();
             serve(false);
         }
         if (isPaused(now)) {
@@ -283,7 +274,7 @@ public final class Liveness implements AutoCloseable {
             announce();
         }
         serve(quorum && running);
-        lead(quorum && status.leading(), now);
+        lostMembers.check(quorum && status.leading(), now);
     }
 
     /** Returns whether this node is the only member and therefore always has quorum. */
@@ -336,58 +327,6 @@ public final class Liveness implements AutoCloseable {
         }
         List<Consumer<Boolean>> current = List.copyOf(listeners);
         notifier.execute(() -> current.forEach(listener -> listener.accept(mayServeClients)));
-    }
-
-    private void lead(boolean leads, long now) {
-        nextLossDeadline = now + lease.lease().toNanos();
-        if (!leads) {
-            leading = false;
-            return;
-        }
-        if (!leading) {
-            leading = true;
-            leadingSince = now;
-            epochs.clear();
-            declaring.clear();
-            pings.round(lease.ping());
-        }
-        for (NodeId member : members.members()) {
-            long epoch = members.epoch(member);
-            if (!member.equals(transport.self()) && epoch != NONE && !members.ended(member, epoch)) {
-                evaluate(member, epoch, now);
-            }
-        }
-    }
-
-    private void evaluate(NodeId member, long epoch, long now) {
-        Epoch seen = epochs.get(member);
-        if (seen == null || seen.number() != epoch) {
-            seen = new Epoch(epoch, now);
-            epochs.put(member, seen);
-        }
-        long silent = now - Math.max(Math.max(pings.lastHeard(member), leadingSince), seen.since());
-        boolean left = pings.hasLeft(member, epoch);
-        boolean gone = left || pings.lastGone(member) > seen.since();
-        long timeoutNanos = lease.lease().plus(lease.margin()).toNanos();
-        if (!gone && silent < timeoutNanos) {
-            nextLossDeadline = now + Math.min(nextLossDeadline - now, timeoutNanos - silent);
-            return;
-        }
-        if (Long.valueOf(epoch).equals(declaring.get(member))) {
-            return;
-        }
-        declaring.put(member, epoch);
-        LOG.warn(
-                "node={} is lost: {}",
-                member,
-                left ? "it has stopped" : gone ? "its process has ended" : "silent for " + silent / 1_000_000 + " ms");
-        announcer
-                .declareLost(member, epoch)
-                .whenComplete((done, failure) -> loop.execute(() -> {
-                    if (failure != null) {
-                        declaring.remove(member);
-                    }
-                }));
     }
 
     private boolean isAppliedEverywhere(long index, @Nullable NodeId owner) {

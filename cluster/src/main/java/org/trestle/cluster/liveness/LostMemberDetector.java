@@ -1,0 +1,119 @@
+package org.trestle.cluster.liveness;
+
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.Executor;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.transport.PeerTransport;
+
+/**
+ * The leader's failure detector. It declares a member lost after the member has been silent for lease plus margin, or
+ * immediately if its process has exited or shut down. Confined to the control executor.
+ */
+final class LostMemberDetector {
+    /** Operators find all liveness decisions under one source in the log. */
+    private static final Logger LOG = LoggerFactory.getLogger(Liveness.class);
+
+    private final PeerTransport transport;
+    private final MemberView members;
+    private final MemberPinger pings;
+    private final LivenessCommands announcer;
+    private final Lease lease;
+    private final Executor loop;
+    private final Map<NodeId, Epoch> epochs = new HashMap<>();
+    private final Map<NodeId, Long> declaring = new HashMap<>();
+    private long leadingSince;
+    private boolean leading;
+    /** The earliest time at which a silent member must be declared lost. */
+    private long nextLossDeadline;
+
+    /**
+     * Another member's epoch, and the time at which this leader first saw it. When the leader decides whether the
+     * member is lost, it counts only the silence after that time.
+     */
+    private record Epoch(long number, long since) {}
+
+    LostMemberDetector(
+            PeerTransport transport,
+            MemberView members,
+            MemberPinger pings,
+            LivenessCommands announcer,
+            Lease lease,
+            Executor loop) {
+        this.transport = transport;
+        this.members = members;
+        this.pings = pings;
+        this.announcer = announcer;
+        this.lease = lease;
+        this.loop = loop;
+    }
+
+    /** Returns the time by which {@link #check} must run again. */
+    long nextDeadline() {
+        return nextLossDeadline;
+    }
+
+    /** Makes the next check as leader count the silence of the members only from that check on. */
+    void stopLeading() {
+        leading = false;
+    }
+
+    /**
+     * Declares the members lost that have exited or have been silent for too long.
+     *
+     * @param leads whether this node is the leader and has a quorum; otherwise no member is declared lost
+     */
+    void check(boolean leads, long now) {
+        nextLossDeadline = now + lease.lease().toNanos();
+        if (!leads) {
+            leading = false;
+            return;
+        }
+        if (!leading) {
+            leading = true;
+            leadingSince = now;
+            epochs.clear();
+            declaring.clear();
+            pings.round(lease.ping());
+        }
+        for (NodeId member : members.members()) {
+            long epoch = members.epoch(member);
+            if (!member.equals(transport.self()) && epoch != Liveness.NONE && !members.ended(member, epoch)) {
+                checkMember(member, epoch, now);
+            }
+        }
+    }
+
+    private void checkMember(NodeId member, long epoch, long now) {
+        Epoch seen = epochs.get(member);
+        if (seen == null || seen.number() != epoch) {
+            seen = new Epoch(epoch, now);
+            epochs.put(member, seen);
+        }
+        long silent = now - Math.max(Math.max(pings.lastHeard(member), leadingSince), seen.since());
+        boolean left = pings.hasLeft(member, epoch);
+        boolean gone = left || pings.lastGone(member) > seen.since();
+        long timeoutNanos = lease.lease().plus(lease.margin()).toNanos();
+        if (!gone && silent < timeoutNanos) {
+            nextLossDeadline = now + Math.min(nextLossDeadline - now, timeoutNanos - silent);
+            return;
+        }
+        if (Long.valueOf(epoch).equals(declaring.get(member))) {
+            return;
+        }
+        declaring.put(member, epoch);
+        LOG.warn(
+                "node={} is lost: {}",
+                member,
+                left ? "it has stopped" : gone ? "its process has ended" : "silent for " + silent / 1_000_000 + " ms");
+        announcer
+                .declareLost(member, epoch)
+                .whenComplete((done, failure) -> loop.execute(() -> {
+                    if (failure != null) {
+                        declaring.remove(member);
+                    }
+                }));
+    }
+}
