@@ -5,8 +5,6 @@ import java.time.Instant;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
@@ -26,7 +24,7 @@ import org.trestle.xmpp.stream.XmppStream;
  * <p>While its peer is not reading, each of its senders is paused once ({@link CongestionTracker}) and only briefly
  * ({@link Backpressure}). Stanzas that still arrive are written, up to {@link SessionLimits#maxExcessBytes}.
  */
-public abstract class Endpoint implements StanzaSource, StreamListener {
+public abstract class Endpoint implements StanzaSource, StreamListener, ResumptionHooks {
 
     /** The result of delivering a stanza to an endpoint. */
     public enum Delivery {
@@ -88,6 +86,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
     // Identity. These methods are thread-safe.
 
     /** Returns the ID of the session or connection in the directory, which is unique in the cluster. */
+    @Override
     public final String id() {
         return id;
     }
@@ -146,57 +145,6 @@ public abstract class Endpoint implements StanzaSource, StreamListener {
         } catch (RejectedExecutionException stopped) {
             context.meters().lateTask();
         }
-    }
-
-    /** Returns whether another stream or node can resume this endpoint. */
-    public boolean isResumable() {
-        return false;
-    }
-
-    /**
-     * Returns the sequence number of the inbound stanza being handled, for duplicate detection, or 0 if it has none.
-     * Runs on the endpoint's event loop.
-     */
-    public int sequenceNumber() {
-        return 0;
-    }
-
-    /**
-     * Returns the ID of the sequence to which its {@linkplain #sequenceNumber sequence numbers} belong. Runs on the endpoint's
-     * event loop.
-     */
-    public String sequenceId() {
-        return id;
-    }
-
-    /**
-     * Records a sender's sequence number and returns false if the stanza is a duplicate. Runs on the endpoint's event
-     * loop.
-     */
-    public boolean isNew(String sender, int sequenceNumber) {
-        return true;
-    }
-
-    /**
-     * Defers the acknowledgement of the inbound stanza being handled until {@code written} completes. A failure also
-     * counts as completion, because the peer then receives an error. Runs on the endpoint's event loop.
-     */
-    public void deferAckUntil(CompletionStage<?> written) {}
-
-    /**
-     * Commits a change on behalf of the peer. Features use this instead of {@link Tables#commit}, also for retries, so that the change
-     * cannot overtake what the peer sends after a failover. Thread-safe.
-     */
-    public CompletionStage<Tables.Outcome> commit(Tables tables, Change change) {
-        return tables.commit(change);
-    }
-
-    /**
-     * Returns whether the peer sends its unfinished stanzas again after it resumes. Such a stanza is neither completed nor answered with an
-     * error here. Thread-safe.
-     */
-    public boolean willResend() {
-        return false;
     }
 
     // Outbound stanzas.
