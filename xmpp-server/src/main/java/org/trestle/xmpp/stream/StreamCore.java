@@ -27,19 +27,6 @@ import org.trestle.xmpp.xml.Token;
 public final class StreamCore implements XmppStream {
     private static final Logger LOG = LoggerFactory.getLogger(StreamCore.class);
 
-    private enum Phase {
-        NEGOTIATING,
-        /** The peer has been notified of its successful binding or handshake, and stanzas flow in both directions. */
-        OPEN,
-        /**
-         * The server has closed its stream, but still delivers the peer's in-flight stanzas until the peer closes too.
-         */
-        PARTING,
-        /** The server has closed its stream and waits for the peer to do the same. */
-        CLOSING,
-        CLOSED
-    }
-
     private final StreamTransport transport;
     private final StreamLimits limits;
     private final StreamCounters counters;
@@ -47,7 +34,7 @@ public final class StreamCore implements XmppStream {
     private final Protocol protocol;
     private final StreamOutput output;
 
-    private Phase phase = Phase.NEGOTIATING;
+    private StreamPhase phase = StreamPhase.NEGOTIATING;
     private @Nullable StreamListener listener;
     private String id = StreamXml.newId();
     private @Nullable Instant validUntil;
@@ -78,10 +65,10 @@ public final class StreamCore implements XmppStream {
 
     /** Handles a token from the peer. */
     public void receive(Token token) {
-        if (phase == Phase.CLOSED) {
+        if (phase == StreamPhase.CLOSED) {
             return; // The stream was dropped while more input was buffered.
         }
-        if (phase == Phase.CLOSING || phase == Phase.PARTING) {
+        if (phase == StreamPhase.CLOSING || phase == StreamPhase.PARTING) {
             receiveAfterClose(token);
         } else if (token instanceof Token.Child child) {
             if (isError(child)) {
@@ -103,9 +90,9 @@ public final class StreamCore implements XmppStream {
     /** Handles a token that arrives after the server has closed its stream. */
     private void receiveAfterClose(Token token) {
         if (token instanceof Token.Close) {
-            endedByPeer = phase == Phase.PARTING; // The peer has read everything before the server's closing tag.
+            endedByPeer = phase == StreamPhase.PARTING; // The peer has read everything before the server's closing tag.
             transport.close();
-        } else if (phase == Phase.PARTING && token instanceof Token.Child child && !isError(child)) {
+        } else if (phase == StreamPhase.PARTING && token instanceof Token.Child child && !isError(child)) {
             protocol.child(child);
         }
     }
@@ -126,8 +113,8 @@ public final class StreamCore implements XmppStream {
     public void disconnected() {
         tasks.cancelDeadline();
         boolean broken = !hasEnded();
-        boolean wasHalfClosed = phase == Phase.PARTING;
-        phase = Phase.CLOSED;
+        boolean wasHalfClosed = phase == StreamPhase.PARTING;
+        phase = StreamPhase.CLOSED;
         if (broken || wasHalfClosed) {
             notifyEnded(broken);
         }
@@ -148,11 +135,11 @@ public final class StreamCore implements XmppStream {
     // Operations for the protocol.
 
     boolean isOpen() {
-        return phase == Phase.OPEN;
+        return phase == StreamPhase.OPEN;
     }
 
     public boolean hasEnded() {
-        return phase == Phase.PARTING || phase == Phase.CLOSING || phase == Phase.CLOSED;
+        return phase.hasEnded();
     }
 
     public TransportSecurity security() {
@@ -253,7 +240,7 @@ public final class StreamCore implements XmppStream {
         }
         listener = sessionListener;
         transport.priority(sessionListener.priority());
-        phase = Phase.OPEN;
+        phase = StreamPhase.OPEN;
         tasks.cancelDeadline();
         answer.run();
         boolean slowed = !output.early().isBelowBackpressure();
@@ -313,7 +300,7 @@ public final class StreamCore implements XmppStream {
 
     @Override
     public boolean send(Stanza stanza) {
-        if (phase != Phase.NEGOTIATING) {
+        if (phase != StreamPhase.NEGOTIATING) {
             return write(stanza);
         }
         if (!output.early().add(stanza)) {
@@ -331,7 +318,7 @@ public final class StreamCore implements XmppStream {
 
     @Override
     public void watchBuffers(BufferListener watch) {
-        if (phase != Phase.CLOSED) {
+        if (phase != StreamPhase.CLOSED) {
             output.watchBuffers(watch);
         }
     }
@@ -351,9 +338,9 @@ public final class StreamCore implements XmppStream {
      */
     @Override
     public boolean writable() {
-        return phase == Phase.OPEN
+        return phase == StreamPhase.OPEN
                 ? transport.writable()
-                : phase == Phase.NEGOTIATING && output.early().isBelowBackpressure();
+                : phase == StreamPhase.NEGOTIATING && output.early().isBelowBackpressure();
     }
 
     @Override
@@ -375,7 +362,7 @@ public final class StreamCore implements XmppStream {
 
     @Override
     public void flush() {
-        if (phase == Phase.OPEN) {
+        if (phase == StreamPhase.OPEN) {
             transport.flush();
         }
     }
@@ -421,12 +408,12 @@ public final class StreamCore implements XmppStream {
 
     @Override
     public void closeAfterInFlight(StreamError error) {
-        if (phase != Phase.OPEN) {
+        if (phase != StreamPhase.OPEN) {
             close(error);
             return;
         }
         output.sendFinalAcknowledgement(this);
-        phase = Phase.PARTING;
+        phase = StreamPhase.PARTING;
         tasks.deadline(limits.closing(), transport::abort);
         transport.end(error);
     }
@@ -443,7 +430,7 @@ public final class StreamCore implements XmppStream {
         abandoned = true;
         listener = null;
         if (!hasEnded()) {
-            phase = Phase.CLOSED;
+            phase = StreamPhase.CLOSED;
             tasks.cancelDeadline();
             output.early().clear();
             protocol.streamEnded();
@@ -455,10 +442,10 @@ public final class StreamCore implements XmppStream {
     // Closing.
 
     private void end(@Nullable StreamError error) {
-        if (phase == Phase.OPEN) {
+        if (phase == StreamPhase.OPEN) {
             output.sendFinalAcknowledgement(this);
         }
-        phase = Phase.CLOSING;
+        phase = StreamPhase.CLOSING;
         tasks.deadline(limits.closing(), transport::abort);
         tasks.later(() -> notifyEnded(false));
         if (!headerSent) {
