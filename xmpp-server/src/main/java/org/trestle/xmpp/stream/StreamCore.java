@@ -68,7 +68,7 @@ public final class StreamCore implements XmppStream {
         if (phase == StreamPhase.CLOSED) {
             return; // The stream was dropped while more input was buffered.
         }
-        if (phase == StreamPhase.CLOSING || phase == StreamPhase.PARTING) {
+        if (phase == StreamPhase.CLOSING || phase == StreamPhase.HALF_CLOSED) {
             receiveAfterClose(token);
         } else if (token instanceof Token.Child child) {
             if (isError(child)) {
@@ -90,9 +90,10 @@ public final class StreamCore implements XmppStream {
     /** Handles a token that arrives after the server has closed its stream. */
     private void receiveAfterClose(Token token) {
         if (token instanceof Token.Close) {
-            endedByPeer = phase == StreamPhase.PARTING; // The peer has read everything before the server's closing tag.
+            endedByPeer =
+                    phase == StreamPhase.HALF_CLOSED; // The peer has read everything before the server's closing tag.
             transport.close();
-        } else if (phase == StreamPhase.PARTING && token instanceof Token.Child child && !isError(child)) {
+        } else if (phase == StreamPhase.HALF_CLOSED && token instanceof Token.Child child && !isError(child)) {
             protocol.child(child);
         }
     }
@@ -113,7 +114,7 @@ public final class StreamCore implements XmppStream {
     public void disconnected() {
         tasks.cancelDeadline();
         boolean broken = !hasEnded();
-        boolean wasHalfClosed = phase == StreamPhase.PARTING;
+        boolean wasHalfClosed = phase == StreamPhase.HALF_CLOSED;
         phase = StreamPhase.CLOSED;
         if (broken || wasHalfClosed) {
             notifyEnded(broken);
@@ -413,7 +414,7 @@ public final class StreamCore implements XmppStream {
             return;
         }
         output.sendFinalAcknowledgement(this);
-        phase = StreamPhase.PARTING;
+        phase = StreamPhase.HALF_CLOSED;
         tasks.deadline(limits.closing(), transport::abort);
         transport.end(error);
     }

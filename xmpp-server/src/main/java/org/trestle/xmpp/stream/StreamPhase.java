@@ -8,13 +8,13 @@ enum StreamPhase {
     /**
      * The server has closed its stream, but still delivers the peer's in-flight stanzas until the peer closes too.
      */
-    PARTING,
+    HALF_CLOSED,
     /** The server has closed its stream and waits for the peer to do the same. */
     CLOSING,
     CLOSED;
 
     /** Returns whether the server has closed its stream or lost the connection, so that nothing more can be sent. */
     boolean hasEnded() {
-        return this == PARTING || this == CLOSING || this == CLOSED;
+        return this == HALF_CLOSED || this == CLOSING || this == CLOSED;
     }
 }
