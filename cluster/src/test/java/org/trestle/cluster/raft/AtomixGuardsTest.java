@@ -2,41 +2,31 @@ package org.trestle.cluster.raft;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
-import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
-import io.atomix.protocols.raft.cluster.impl.RaftMemberContext;
 import io.atomix.protocols.raft.impl.RaftContext;
 import io.atomix.protocols.raft.protocol.AppendRequest;
 import io.atomix.protocols.raft.protocol.PollRequest;
 import io.atomix.protocols.raft.roles.FollowerRole;
 import io.atomix.protocols.raft.storage.log.entry.InitializeEntry;
 import io.atomix.utils.concurrent.Scheduled;
-import java.io.ByteArrayInputStream;
-import java.io.ByteArrayOutputStream;
-import java.io.DataInput;
-import java.io.DataOutput;
-import java.io.IOException;
 import java.lang.reflect.Field;
-import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicInteger;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.LogCluster;
 import org.trestle.cluster.log.LogCluster.Node;
 import org.trestle.cluster.log.LogEngine;
-import org.trestle.cluster.log.LogTuning;
 import org.trestle.cluster.log.RecordingMachine;
-import org.trestle.cluster.log.StateMachine;
 
-/** Black-box tests of the safety guards that the engine adds to Atomix. */
+/**
+ * Black-box tests of the guards that the engine adds to Atomix for elections, heartbeats and quorum contact. {@link
+ * AtomixLogGuardsTest} covers the log.
+ */
 final class AtomixGuardsTest {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
@@ -103,61 +93,6 @@ final class AtomixGuardsTest {
                             .anyMatch(node -> node.log().status().leading()));
             LogCluster.submit(aside, "all-aside-", 1);
             assertEquals(4, nodes.agree());
-        }
-    }
-
-    @Test
-    void aCommandWhoseSessionWasLostTakesEffectOnce() {
-        AtomixEngine.Options options =
-                new AtomixEngine.Options(1 << 20, 600 << 10, Duration.ofSeconds(1), why -> {}, null);
-        try (LogCluster nodes = new LogCluster(
-                        directory, () -> new AtomixEngine(options), RecordingMachine::new, LogCluster.TUNING)
-                .form(3)) {
-            Node leader = nodes.leader();
-            Node cut = nodes.follower();
-            LogCluster.submit(cut, "before-", 3);
-            nodes.hub.silence(leader.id, cut.id); // it can still send, but receives no responses
-            CompletableFuture<byte[]> unanswered =
-                    cut.log().submit(LogCluster.bytes("once")).toCompletableFuture();
-            nodes.await(
-                    "the command on the leader",
-                    LogCluster.SOON,
-                    () -> leader.tally().count() == 4);
-            nodes.hub.isolate(cut.id, nodes.ids());
-            nodes.pause(Duration.ofMillis(2500));
-            nodes.hub.heal();
-            LogCluster.get(unanswered);
-            LogCluster.submit(cut, "after-", 2);
-            assertEquals(6, nodes.agree());
-            assertEquals(
-                    List.of("before-0", "before-1", "before-2", "once", "after-0", "after-1"),
-                    cut.tally().words());
-        }
-    }
-
-    @Test
-    void commandsQueuedBehindAnExpiredOneFailToo() {
-        LogTuning hasty = new LogTuning(
-                LogCluster.TUNING.election(),
-                LogCluster.TUNING.heartbeat(),
-                LogCluster.TUNING.request(),
-                Duration.ofSeconds(3),
-                LogCluster.TUNING.pending());
-        try (LogCluster nodes =
-                new LogCluster(directory, AtomixGuardsTest::engine, RecordingMachine::new, hasty).form(3)) {
-            Node cut = nodes.follower();
-            LogCluster.submit(cut, "before-", 1);
-            nodes.hub.isolate(cut.id, nodes.ids());
-            cut.log().submit(LogCluster.bytes("under way"));
-            nodes.pause(Duration.ofMillis(100));
-            CompletableFuture<byte[]> first =
-                    cut.log().submit(LogCluster.bytes("first")).toCompletableFuture();
-            nodes.pause(Duration.ofSeconds(2));
-            CompletableFuture<byte[]> second =
-                    cut.log().submit(LogCluster.bytes("second")).toCompletableFuture();
-            assertThrows(AssertionError.class, () -> LogCluster.get(first));
-            nodes.hub.heal();
-            assertThrows(AssertionError.class, () -> LogCluster.get(second));
         }
     }
 
@@ -325,185 +260,6 @@ final class AtomixGuardsTest {
             nodes.await("the heartbeat to start", TIMEOUT, () -> !((AtomixLog) alone.log()).leadsAlone());
             LogCluster.submit(nodes.leader(), "together-", 3);
             assertEquals(6, nodes.agree());
-        }
-    }
-
-    @Test
-    void logReadersAreClosed() {
-        try (LogCluster nodes = nodes(10).form(3)) {
-            for (int i = 0; i < 12; i++) {
-                nodes.handOver(nodes.leader(), () -> {});
-            }
-            for (Node node : nodes.all) {
-                int open = ((AtomixLog) node.log()).openReaders();
-                assertTrue(open <= 8, "readers open: " + open);
-            }
-        }
-    }
-
-    @Test
-    void manyCommandsNeedBoundedMemoryAndDisk() throws IOException {
-        int total = Boolean.getBoolean("trestle.long") ? 1_000_000 : 200_000;
-        AtomixEngine.Options options =
-                new AtomixEngine.Options(8 << 20, 640 << 10, Duration.ofSeconds(30), why -> {}, null);
-        try (LogCluster nodes = new LogCluster(
-                        directory, () -> new AtomixEngine(options), () -> new RecordingMachine(10), LogCluster.TUNING)
-                .form(3)) {
-            Node leader = nodes.leader();
-            for (int done = 0; done < total; done += 20_000) {
-                LogCluster.submit(
-                        leader, "a-command-that-is-about-a-hundred-bytes-long-".repeat(2) + done + "-", 20_000);
-            }
-            assertEquals(total, nodes.agree());
-            nodes.await("old log segments to be deleted", LogCluster.SOON, () -> bytes(leader.directory) < 20 << 20);
-            System.gc();
-            long heap =
-                    Runtime.getRuntime().totalMemory() - Runtime.getRuntime().freeMemory();
-            System.out.println("measured: " + total + " commands: disk of a node " + (bytes(leader.directory) >> 10)
-                    + " KiB, heap of three nodes " + (heap >> 20) + " MiB");
-            assertTrue(heap < 200 << 20, "heap " + heap);
-        }
-    }
-
-    @Test
-    void aSnapshotIsNotReplacedWhileItIsBeingSent() {
-        try (LogCluster nodes = nodes(10).form(2)) {
-            LogCluster.submit(nodes.leader(), "words-of-some-length-to-fill-the-log-quickly-", 50_000);
-            RaftContext raft = ((AtomixLog) nodes.leader().log()).context();
-            CompletableFuture<List<Boolean>> compactable = new CompletableFuture<>();
-            raft.getThreadContext().execute(() -> {
-                RaftMemberContext member =
-                        raft.getCluster().getRemoteMemberStates().get(0);
-                member.setNextSnapshotIndex(7);
-                boolean sending = raft.getLog().isCompactable(raft.getLastApplied());
-                member.setNextSnapshotIndex(0);
-                compactable.complete(List.of(sending, raft.getLog().isCompactable(raft.getLastApplied())));
-            });
-            assertEquals(List.of(false, true), LogCluster.get(compactable));
-        }
-    }
-
-    private static long bytes(Path directory) {
-        try (Stream<Path> files = Files.list(directory)) {
-            return files.mapToLong(file -> file.toFile().length()).sum();
-        } catch (IOException failure) {
-            throw new java.io.UncheckedIOException(failure);
-        }
-    }
-
-    @Test
-    void aSnapshotThatCannotBeWrittenStopsTheNode() {
-        List<String> halts = new CopyOnWriteArrayList<>();
-        StateMachine broken = new StateMachine() {
-            @Override
-            public byte[] apply(long index, byte[] command) {
-                return command;
-            }
-
-            @Override
-            public void snapshot(DataOutput out) throws IOException {
-                throw new IOException("no room");
-            }
-
-            @Override
-            public void restore(long index, DataInput in) {}
-        };
-        ReplicatedMachine replica = new ReplicatedMachine(broken, new AppliedIndex(), halts::add, () -> {});
-        assertThrows(IllegalStateException.class, replica::capture);
-        assertEquals(List.of("cannot write a snapshot"), halts);
-    }
-
-    @Test
-    void aRepeatedBatchTakesEffectOnceAndGetsTheSameAnswer() {
-        RecordingMachine tally = new RecordingMachine();
-        ReplicatedMachine replica = new ReplicatedMachine(tally, new AppliedIndex(), why -> {}, () -> {});
-        byte[] batch =
-                new Batch(7, 3, 1, Batch.Kind.COMMANDS, List.of(LogCluster.bytes("a"), LogCluster.bytes("b"))).encode();
-        byte[] first = replica.apply(10, batch);
-        byte[] again = replica.apply(11, batch);
-        assertEquals(List.of("a", "b"), tally.words());
-        assertEquals(List.copyOf(hex(first)), List.copyOf(hex(again)));
-        byte[] nextRun = new Batch(7, 12, 1, Batch.Kind.COMMANDS, List.of(LogCluster.bytes("c"))).encode();
-        replica.apply(13, nextRun);
-        replica.apply(14, batch);
-        assertEquals(List.of("a", "b", "c"), tally.words());
-    }
-
-    private static List<String> hex(byte[] results) {
-        return Batch.decodeResults(results).stream()
-                .map(java.util.HexFormat.of()::formatHex)
-                .toList();
-    }
-
-    @Test
-    void engineStateSurvivesASnapshot() throws IOException {
-        RecordingMachine tally = new RecordingMachine();
-        ReplicatedMachine replica = new ReplicatedMachine(tally, new AppliedIndex(), why -> {}, () -> {});
-        NodeId gone = new NodeId("00000000000000ab");
-        byte[] batch = new Batch(7, 3, 1, Batch.Kind.COMMANDS, List.of(LogCluster.bytes("a"))).encode();
-        replica.apply(10, batch);
-        byte[] id =
-                java.nio.ByteBuffer.allocate(8).putLong(MemberIds.number(gone)).array();
-        replica.apply(11, new Batch(7, 3, 2, Batch.Kind.RETIRE, List.of(id)).encode());
-        replica.capture();
-        StateMachine.Image image = java.util.Objects.requireNonNull(replica.captured());
-        replica.apply(12, new Batch(7, 3, 3, Batch.Kind.COMMANDS, List.of(LogCluster.bytes("later"))).encode());
-        ByteArrayOutputStream body = new ByteArrayOutputStream();
-        byte[] header = SnapshotBody.write(image, body);
-
-        RecordingMachine other = new RecordingMachine();
-        AppliedIndex applied = new AppliedIndex();
-        ReplicatedMachine copy = new ReplicatedMachine(other, applied, why -> {}, () -> {});
-        copy.restore(header, new ByteArrayInputStream(body.toByteArray()));
-        assertEquals(1, copy.position());
-        assertEquals(11, applied.index());
-        assertTrue(copy.retired(gone));
-        assertFalse(copy.retired(new NodeId("00000000000000ac")));
-        copy.apply(12, batch);
-        assertEquals(List.of("a"), other.words());
-    }
-
-    @Test
-    void onlyProtocolClassesAreDeserialized() {
-        byte[] good = RaftCodec.encode("word", 1, 2);
-        assertEquals("word", RaftCodec.decode(good).message());
-        assertThrows(RuntimeException.class, () -> RaftCodec.encode(new java.io.File("/"), 0, 0));
-        byte[] otherVersion = good.clone();
-        otherVersion[0] = 9;
-        assertThrows(IllegalArgumentException.class, () -> RaftCodec.decode(otherVersion));
-        byte[] otherClass = good.clone();
-        otherClass[17] = 127;
-        otherClass[18] = 127;
-        assertThrows(RuntimeException.class, () -> RaftCodec.decode(otherClass));
-    }
-
-    @Test
-    void aBatchWithAnExcessiveLengthIsRefused() {
-        byte[] bytes = new Batch(1, 1, 1, Batch.Kind.BARRIER, List.of(new byte[0])).encode();
-        bytes[26] = 127;
-        assertThrows(IllegalArgumentException.class, () -> Batch.decode(bytes));
-        bytes[0] = 2;
-        assertThrows(IllegalArgumentException.class, () -> Batch.decode(bytes));
-    }
-
-    @Test
-    void anIdleLogIsCompactedBeforeItsSegmentIsFull() {
-        AtomixEngine.Options lively =
-                new AtomixEngine.Options(8 << 20, 600 << 10, Duration.ofSeconds(2), why -> {}, null);
-        try (LogCluster nodes = new LogCluster(
-                        directory, () -> new AtomixEngine(lively), RecordingMachine::new, LogCluster.TUNING)
-                .form(3)) {
-            for (int i = 0; i < IdleSegmentRoller.ENTRIES; i++) {
-                LogCluster.submit(nodes.get(0), i + "-", 1);
-            }
-            nodes.await(
-                    "the first segments to be deleted",
-                    LogCluster.SOON,
-                    () -> nodes.all.stream().noneMatch(node -> Files.exists(node.directory.resolve("raft-1.log"))));
-            nodes.all.forEach(Node::kill);
-            nodes.all.forEach(Node::restart);
-            LogCluster.submit(nodes.leader(), "end-", 1);
-            assertEquals(IdleSegmentRoller.ENTRIES + 1, nodes.agree());
         }
     }
 }
