@@ -153,7 +153,7 @@ public final class HostedCall {
                 .orElse(null);
     }
 
-    /** Adds a participant or replaces its earlier stay. It receives the presence of the others first and its own last. */
+    /** Adds a participant or replaces its earlier session. It receives the others' presence first and its own last. */
     void enter(CallParticipant newcomer, String receipt) {
         CallParticipant sameClient = sender(newcomer.jid());
         if (sameClient != null && !sameClient.nickname().equals(newcomer.nickname())) {

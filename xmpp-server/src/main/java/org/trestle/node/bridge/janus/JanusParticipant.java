@@ -21,11 +21,14 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * One stay of a participant in a room: it handles the page's requests and publishes the page's media. Every failure ends the
- * stay with a request to rejoin. The protocol is described in docs/reference/media-protocol.md. Confined to the event loop.
+ * A participant's session in a room, from one join to the next. It handles the page's requests and publishes the page's media. Every failure ends the
+ * session with a request to rejoin. The protocol is described in docs/reference/media-protocol.md. Confined to the event loop.
  */
 final class JanusParticipant {
     static final String NAMESPACE = "urn:trestle:calls:media:0";
+
+    /** A failover can duplicate a request. The bridge keeps each duplicate until Janus answers, and repeats the answer. */
+    static final int MAX_PUBLISH_REQUESTS = 5;
 
     private static final Logger log = LoggerFactory.getLogger(JanusParticipant.class);
     private static final List<String> REQUESTS = List.of("publish", "answer", "candidate", "view");
@@ -41,6 +44,7 @@ final class JanusParticipant {
     /** Janus's answer to the page's offer, which is repeated if the request arrives twice. */
     private @Nullable CompletionStage<String> answer;
 
+    private int publishRequests;
     private boolean answered;
     private boolean mutedInJanus;
     private boolean closed;
@@ -68,7 +72,7 @@ final class JanusParticipant {
     void handle(Iq iq, Element request) {
         try {
             if (closed) {
-                call.refuse(iq, StanzaError.of(Condition.CONFLICT, "this stay has ended; join again"));
+                call.refuse(iq, StanzaError.of(Condition.CONFLICT, "this session has ended; join again"));
                 return;
             }
             switch (request.name()) {
@@ -83,6 +87,11 @@ final class JanusParticipant {
     }
 
     private void publish(Iq iq, String offer) {
+        if (publishRequests == MAX_PUBLISH_REQUESTS) {
+            call.refuseInvalid(participant, iq, "this session has already sent its offer; join again to send another");
+            return;
+        }
+        publishRequests++;
         if (answer == null) {
             MediaConnection connection = new MediaConnection(room, this, "send");
             sending = connection;

@@ -27,7 +27,7 @@ final class JanusRoom implements CallMedia {
     /** The room's ID in Janus. It is not the call's ID, because a call can reopen before its room is destroyed. */
     final String id = UUID.randomUUID().toString();
 
-    /** The participants by the ID of their stay, which is also the ID of their feed in Janus. */
+    /** The participants by their session ID, which is also the ID of their feed in Janus. */
     private final Map<String, JanusParticipant> participants = new LinkedHashMap<>();
 
     private @Nullable CompletionStage<Instance> created;
@@ -125,7 +125,7 @@ final class JanusRoom implements CallMedia {
         if (element == null || sender == null) {
             call.refuse(request, StanzaError.of(Condition.SERVICE_UNAVAILABLE));
         } else if (!from.session().equals(element.attribute("session"))) {
-            call.refuse(request, StanzaError.of(Condition.CONFLICT, "this request belongs to an earlier stay"));
+            call.refuse(request, StanzaError.of(Condition.CONFLICT, "this request belongs to an earlier session"));
         } else {
             sender.handle(request, element);
         }

@@ -52,6 +52,15 @@ final class JanusRoomTest {
     }
 
     @Test
+    void endlessDuplicatesOfAnOfferAreRefused() {
+        call.connect("ann");
+        for (int sent = 1; sent < JanusParticipant.MAX_PUBLISH_REQUESTS; sent++) {
+            assertEquals("result", call.publish("ann", SampleSdp.OFFER));
+        }
+        assertEquals("bad-request", call.publish("ann", SampleSdp.OFFER));
+    }
+
+    @Test
     void ownersMuteIsAppliedInJanusUntilTheParticipantUnmutes() {
         call.connect("owner");
         call.connect("ben");
