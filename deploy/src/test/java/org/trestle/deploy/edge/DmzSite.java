@@ -30,6 +30,9 @@ final class DmzSite implements AutoCloseable {
     static final String PASSWORD = "correct horse";
     static final String BRIDGE = "bridge";
 
+    /** The bridge's media mode, unless a scenario chooses another. */
+    static final String MEDIA = System.getProperty("trestle.media", "mesh");
+
     private static final int DNS_PORT = 53;
     private static final Pattern TOKEN = Pattern.compile("trestle-[A-Za-z0-9_-]{40,}");
 
@@ -38,6 +41,9 @@ final class DmzSite implements AutoCloseable {
     private final Map<String, HostService> services = new ConcurrentHashMap<>();
     private final Map<String, String> edgeOptions = new ConcurrentHashMap<>();
     private final Map<Segment, ZoneServer> dns = new ConcurrentHashMap<>();
+
+    private String bridgeOptions = "";
+    private String media = MEDIA;
 
     DmzSite(Path directory) {
         this.directory = directory;
@@ -79,12 +85,25 @@ final class DmzSite implements AutoCloseable {
     }
 
     void installBridge(String node) throws IOException {
-        install(
-                BRIDGE,
-                node,
-                "bridge",
-                "--config",
-                directory.resolve(node).resolve("bridge.conf").toString());
+        bridgeOptions = Files.readString(directory.resolve(node).resolve("bridge.conf"));
+        install(BRIDGE, node, "bridge", "--config", writeBridgeConfig().toString());
+    }
+
+    private Path writeBridgeConfig() throws IOException {
+        return Files.writeString(
+                directory.resolve("bridge.conf"), bridgeOptions + "\ntrestle.bridge.media = " + media + "\n");
+    }
+
+    /** Restarts the bridge with a media mode, unless it already uses that mode. */
+    void useMedia(String mode) throws IOException {
+        if (!mode.equals(media)) {
+            media = mode;
+            writeBridgeConfig();
+            service(BRIDGE).stop();
+            service(BRIDGE).start();
+            service(BRIDGE).awaitReady();
+        }
+        awaitOutput(NODES.get(0), "trestle bridge status", "Media +: " + mode);
     }
 
     private void install(String name, String host, String... arguments) throws IOException {
@@ -238,6 +257,7 @@ final class DmzSite implements AutoCloseable {
         }
         stopped.forEach(HostService::awaitReady);
         awaitHealthy();
+        useMedia(MEDIA);
         EDGES.forEach(edge -> tryConsole(NODES.get(0), "trestle edge undrain " + edge));
     }
 

@@ -18,6 +18,7 @@ import java.util.regex.Pattern;
 import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.Test;
 import org.trestle.deploy.Await;
+import org.trestle.deploy.Programs;
 import org.trestle.deploy.RawClient;
 import org.trestle.deploy.edge.DmzNetwork.Segment;
 import org.trestle.deploy.edge.GuestBrowser.Guest;
@@ -46,11 +47,15 @@ final class EdgeIT extends EdgeScenarios {
 
     @Test
     void scenario01OutsideAndInsideGuestsSeeEachOtherWithoutInwardConnections() throws IOException {
-        try (Guest ann = joinOutside("Ann", "");
-                Guest ben = joinInside("Ben")) {
-            ann.awaitVideo();
-            ben.awaitVideo();
-            System.out.println("media paths: " + ann.mediaPath() + " " + ben.mediaPath());
+        Programs.need("janus");
+        for (String media : List.of("mesh", "janus")) {
+            site.useMedia(media);
+            try (Guest ann = joinOutside("Ann", "");
+                    Guest ben = joinInside("Ben")) {
+                ann.awaitVideo();
+                ben.awaitVideo();
+                System.out.println("media paths with " + media + ": " + ann.mediaPath() + " " + ben.mediaPath());
+            }
         }
         assertEquals(0, network.inwardAttempts());
 
