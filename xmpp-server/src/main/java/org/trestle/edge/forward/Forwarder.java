@@ -131,7 +131,7 @@ public final class Forwarder {
                 .handler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel listening) {
-                        listening.pipeline().addLast(new AcceptGuard(journal.admissions()));
+                        listening.pipeline().addLast(new AcceptGuard(journal.admissions()), new DeferredRegistration());
                     }
                 })
                 .childHandler(new ChannelInitializer<SocketChannel>() {
