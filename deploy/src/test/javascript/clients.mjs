@@ -1,13 +1,13 @@
-// Gives three browser XMPP clients a common interface: `come` logs in or resumes the previous page's session, `say` sends a message,
-// `hear` waits for one, and `leave` logs out. The URL of the service selects WebSocket or BOSH.
+// Gives three browser XMPP clients a common interface: `logIn` logs in or resumes the previous page's session, `send` sends a message,
+// `awaitMessage` waits for one, and `logOut` logs out. The URL of the service selects WebSocket or BOSH.
 const { XMPP, Strophe, $pres, $msg } = globalThis;
 const DOMAIN = "trestle.test";
 
-const heard = new Set();
+const received = new Set();
 const listeners = new Set();
 
-function hear(body) {
-  heard.add(body);
+function onMessage(body) {
+  received.add(body);
   for (const listener of listeners) listener();
 }
 
@@ -16,23 +16,23 @@ function xmppJs(service, username, password) {
   const { client, xml } = XMPP;
   const entity = client({ service, domain: DOMAIN, resource: "page", username, password });
   const { streamManagement: sm } = entity;
-  const kept = JSON.parse(sessionStorage.getItem("stream") ?? "null");
-  Object.assign(sm, kept);
+  const saved = JSON.parse(sessionStorage.getItem("stream") ?? "null");
+  Object.assign(sm, saved);
   addEventListener("pagehide", () => {
     const outbound = sm.outbound + sm.outbound_q.length;
     sessionStorage.setItem("stream", JSON.stringify({ id: sm.id, inbound: sm.inbound, outbound }));
   });
-  entity.on("stanza", (stanza) => stanza.is("message") && hear(stanza.getChildText("body")));
+  entity.on("stanza", (stanza) => stanza.is("message") && onMessage(stanza.getChildText("body")));
   return {
-    come: () =>
+    logIn: () =>
       new Promise((resolve, reject) => {
         entity.on("error", reject);
         sm.on("resumed", () => resolve(`resumed ${username}@${DOMAIN}/page`));
         entity.on("online", (address) => entity.send(xml("presence")).then(() => resolve(`new ${address}`), reject));
         entity.start();
       }),
-    say: (to, body) => entity.send(xml("message", { to, type: "chat" }, xml("body", {}, body))),
-    leave: () => entity.stop(),
+    send: (to, body) => entity.send(xml("message", { to, type: "chat" }, xml("body", {}, body))),
+    logOut: () => entity.stop(),
   };
 }
 
@@ -40,28 +40,28 @@ function stropheJs(service, user, password) {
   const { CONNECTED, ATTACHED, AUTHFAIL, CONNFAIL, DISCONNECTED } = Strophe.Status;
   const connection = new Strophe.Connection(service, { keepalive: true, enableStreamManagement: true });
   const jid = `${user}@${DOMAIN}/page`;
-  let left;
+  let onDisconnected;
   return {
-    come: () =>
+    logIn: () =>
       new Promise((resolve, reject) => {
-        const told = (status, why) => {
+        const onStatus = (status, condition) => {
           if (status === CONNECTED || status === ATTACHED) {
-            const again = status === ATTACHED || connection.hasResumed();
-            connection.addHandler((message) => hear(message.querySelector("body")?.textContent) ?? true, null, "message");
-            if (!again) connection.send($pres());
-            resolve(`${again ? "resumed" : "new"} ${connection.jid}`);
+            const resumed = status === ATTACHED || connection.hasResumed();
+            connection.addHandler((message) => onMessage(message.querySelector("body")?.textContent) ?? true, null, "message");
+            if (!resumed) connection.send($pres());
+            resolve(`${resumed ? "resumed" : "new"} ${connection.jid}`);
           } else if ([AUTHFAIL, CONNFAIL, DISCONNECTED].includes(status)) {
-            reject(new Error(`${status} ${why}`));
-            left?.();
+            reject(new Error(`${status} ${condition}`));
+            onDisconnected?.();
           }
         };
-        if (sessionStorage.getItem("strophe-bosh-session")) connection.restore(jid, told);
-        else connection.connect(jid, password, told);
+        if (sessionStorage.getItem("strophe-bosh-session")) connection.restore(jid, onStatus);
+        else connection.connect(jid, password, onStatus);
       }),
-    say: async (to, body) => connection.send($msg({ to, type: "chat" }).c("body").t(body)),
-    leave: () =>
+    send: async (to, body) => connection.send($msg({ to, type: "chat" }).c("body").t(body)),
+    logOut: () =>
       new Promise((resolve) => {
-        left = resolve;
+        onDisconnected = resolve;
         connection.disconnect();
       }),
   };
@@ -72,12 +72,12 @@ async function converseJs(service, user, password) {
   const { default: converse } = await import("./node_modules/converse.js/dist/converse.min.js");
   let api;
   return {
-    come: () =>
+    logIn: () =>
       new Promise((resolve) => {
-        converse.plugins.add("told", {
+        converse.plugins.add("test-adapter", {
           initialize() {
             ({ api } = this._converse);
-            api.listen.on("message", ({ attrs }) => hear(attrs.body));
+            api.listen.on("message", ({ attrs }) => onMessage(attrs.body));
             api.listen.on("connected", () => {
               const connection = api.connection.get();
               resolve(`${connection.hasResumed() ? "resumed" : "new"} ${connection.jid}`);
@@ -93,39 +93,39 @@ async function converseJs(service, user, password) {
           jid: `${user}@${DOMAIN}/page`,
           password,
           view_mode: "fullscreen",
-          whitelisted_plugins: ["told"],
+          whitelisted_plugins: ["test-adapter"],
         });
       }),
-    async say(to, body) {
+    async send(to, body) {
       const chat = await api.chats.open(to);
       await chat.sendMessage({ body });
     },
-    leave: () => api.user.logout(),
+    logOut: () => api.user.logout(),
   };
 }
 
-const makers = { "@xmpp/client": xmppJs, "strophe.js": stropheJs, "converse.js": converseJs };
+const adapters = { "@xmpp/client": xmppJs, "strophe.js": stropheJs, "converse.js": converseJs };
 let client;
 
 /** Each function returns a string, because the test's WebDriver client reads only strings. */
-globalThis.told = {
-  async come(name, service, user, password) {
-    client = await makers[name](service, user, password);
-    return client.come();
+globalThis.testClient = {
+  async logIn(name, service, user, password) {
+    client = await adapters[name](service, user, password);
+    return client.logIn();
   },
-  async say(to, body) {
-    await client.say(to, body);
-    return "said";
+  async send(to, body) {
+    await client.send(to, body);
+    return "sent";
   },
-  hear: (body) =>
+  awaitMessage: (body) =>
     new Promise((resolve) => {
-      const look = () => heard.has(body) && resolve("heard");
-      listeners.add(look);
-      look();
+      const check = () => received.has(body) && resolve("received");
+      listeners.add(check);
+      check();
     }),
-  async leave() {
-    await client.leave();
+  async logOut() {
+    await client.logOut();
     sessionStorage.clear();
-    return "gone";
+    return "logged out";
   },
 };

@@ -3,11 +3,11 @@
 /** A failed request. */
 export class ApiError extends Error {
   /**
-   * @param {string} words
+   * @param {string} command
    * @param {number} status the HTTP status, or 0 if the node did not respond
    */
-  constructor(words, status) {
-    super(words);
+  constructor(command, status) {
+    super(command);
     this.status = status;
   }
 }
@@ -42,18 +42,18 @@ export function withNotesOf(result, derived) {
 
 /**
  * @param {string} path
- * @param {RequestInit} [how]
+ * @param {RequestInit} [options]
  * @returns {Promise<any>}
  */
-async function request(path, how = {}) {
+async function request(path, options = {}) {
   let response;
   try {
-    response = await fetch(path, {signal: AbortSignal.timeout(TIMEOUT_MILLIS), headers: CSRF_HEADER, ...how});
+    response = await fetch(path, {signal: AbortSignal.timeout(TIMEOUT_MILLIS), headers: CSRF_HEADER, ...options});
   } catch (failure) {
     throw new ApiError(String(failure), 0);
   }
-  const result = await response.json().catch((broken) => {
-    if (response.ok) throw new ApiError(String(broken), 0); // The response was truncated.
+  const result = await response.json().catch((parseError) => {
+    if (response.ok) throw new ApiError(String(parseError), 0); // The response was truncated.
     return {};
   });
   if (response.status === 401 && path.startsWith('/api/v2/')) dispatchEvent(new CustomEvent('log-in-again', {detail: result.error}));
@@ -71,29 +71,29 @@ async function request(path, how = {}) {
 const post = (path, fields, timeoutMillis = TIMEOUT_MILLIS) =>
   request(path, {method: 'POST', headers: {...CSRF_HEADER, 'content-type': 'application/json'}, body: JSON.stringify(fields), signal: AbortSignal.timeout(timeoutMillis)});
 
-/** @param {string} words a command, such as `xmpp cluster status` */
-const commandPath = (words) => `/api/v2/${words.split(' ').map(encodeURIComponent).join('/')}`;
+/** @param {string} command a command, such as `xmpp cluster status` */
+const commandPath = (command) => `/api/v2/${command.split(' ').map(encodeURIComponent).join('/')}`;
 
 /**
  * Runs a read-only command.
- * @param {string} words
+ * @param {string} command
  * @param {Record<string, unknown>} [fields]
  */
-export function query(words, fields = {}) {
+export function query(command, fields = {}) {
   const query = new URLSearchParams();
   for (const [name, value] of Object.entries(fields)) {
     if (value === undefined) continue;
     for (const each of Array.isArray(value) ? value : [value]) query.append(name, String(each));
   }
-  return request(commandPath(words) + (query.size ? `?${query}` : ''));
+  return request(commandPath(command) + (query.size ? `?${query}` : ''));
 }
 
 /**
  * Runs a command with its fields in a POST body.
- * @param {string} words
+ * @param {string} command
  * @param {Record<string, unknown>} [fields]
  */
-export const execute = (words, fields = {}, timeoutMillis = CHANGE_TIMEOUT_MILLIS) => post(commandPath(words), fields, timeoutMillis);
+export const execute = (command, fields = {}, timeoutMillis = CHANGE_TIMEOUT_MILLIS) => post(commandPath(command), fields, timeoutMillis);
 
 /**
  * Returns the value of a field that uploads a file. The node receives the same bytes in either form.

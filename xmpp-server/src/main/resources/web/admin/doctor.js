@@ -19,36 +19,36 @@ import {fieldOf, commandDefinitions} from './commands/definitions.js';
 export async function showDoctor(page, signal) {
   document.title = `${t('doctor')} · Trestle`;
   const answer = el('div', {class: 'whole', 'aria-live': 'polite'});
-  const again = el('button', {class: 'button main', id: 'again', onclick: ask}, t('doctor.again'));
-  const when = el('span', {class: 'small soft'});
-  fill(page, el('div', {class: 'sheet wide'}, answer, el('div', {class: 'actions'}, again, when)));
-  await ask();
+  const retryButton = el('button', {class: 'button main', id: 'again', onclick: runChecks}, t('doctor.again'));
+  const timestamp = el('span', {class: 'small soft'});
+  fill(page, el('div', {class: 'sheet wide'}, answer, el('div', {class: 'actions'}, retryButton, timestamp)));
+  await runChecks();
 
-  async function ask() {
-    again.disabled = true;
+  async function runChecks() {
+    retryButton.disabled = true;
     answer.setAttribute('aria-busy', 'true');
-    fill(when, t('doctor.going'));
-    if (!answer.childElementCount) fill(answer, el('h1', {class: 'headline rest', tabindex: '-1'}, t('doctor.going')));
+    fill(timestamp, t('doctor.running'));
+    if (!answer.childElementCount) fill(answer, el('h1', {class: 'headline rest', tabindex: '-1'}, t('doctor.running')));
     try {
-      const [report, known] = await Promise.all([/** @type {Promise<Report>} */ (query('xmpp doctor')), commandDefinitions()]);
-      if (!signal.aborted) fill(answer, ...verdict(report, known));
-    } catch (refused) {
+      const [report, definitions] = await Promise.all([/** @type {Promise<Report>} */ (query('xmpp doctor')), commandDefinitions()]);
+      if (!signal.aborted) fill(answer, ...verdict(report, definitions));
+    } catch (error) {
       if (!signal.aborted) {
-        fill(answer, el('h1', {class: 'headline stop', tabindex: '-1'}, t('doctor.silent')), el('p', {class: 'lead'}, english(/** @type {Error} */ (refused).message)));
+        fill(answer, el('h1', {class: 'headline stop', tabindex: '-1'}, t('doctor.unavailable')), el('p', {class: 'lead'}, english(/** @type {Error} */ (error).message)));
       }
     } finally {
-      fill(when, t('as-of', {time: formatTime(Date.now())}));
+      fill(timestamp, t('as-of', {time: formatTime(Date.now())}));
       answer.removeAttribute('aria-busy');
-      again.disabled = false;
+      retryButton.disabled = false;
     }
   }
 }
 
 /**
  * @param {Report} report
- * @param {import('./commands/definitions.js').CommandDefinition[]} known
+ * @param {import('./commands/definitions.js').CommandDefinition[]} definitions
  */
-function verdict({result, answers, findings, checks}, known) {
+function verdict({result, answers, findings, checks}, definitions) {
   const unverified = checks.filter((check) => check.result === 'notVerified');
   const verified = checks.filter((check) => check.result === 'verified');
   const state = {failed: 'stop', notVerified: 'rest', verified: findings.length ? 'care' : 'well'}[result];
@@ -57,7 +57,7 @@ function verdict({result, answers, findings, checks}, known) {
     el('p', {class: 'lead'}, t(`doctor.${state}.lead`)),
     el('ul', {class: 'questions'}, ...answers.map((answer) => el('li', {}, t(`doctor.${answer.question}`), ' ', badge(answer)))),
     findings.length + unverified.length
-      ? el('ol', {class: 'wrongs'}, ...[...findings, ...unverified].map((finding, i) => wrong(finding, i === 0, known))) : null,
+      ? el('ol', {class: 'wrongs'}, ...[...findings, ...unverified].map((finding, i) => findingNotice(finding, i === 0, definitions))) : null,
     verified.length ? el('details', {}, el('summary', {}, t('doctor.verified', {count: verified.length})),
       ...verified.map((check) => el('p', {class: 'small'}, english(check.words)))) : null];
 }
@@ -72,9 +72,9 @@ function badge({result, because}) {
 /**
  * @param {Finding} finding
  * @param {boolean} first
- * @param {import('./commands/definitions.js').CommandDefinition[]} known
+ * @param {import('./commands/definitions.js').CommandDefinition[]} definitions
  */
-function wrong({layer, stops, words, cure, result}, first, known) {
+function findingNotice({layer, stops, words, cure, result}, first, definitions) {
   const [advice, ...lines] = cure.split('\n');
   const isUnverified = result === 'notVerified';
   const heading = isUnverified ? 'doctor.unknown' : first && stops.length ? 'doctor.cause' : 'doctor.also';
@@ -83,7 +83,7 @@ function wrong({layer, stops, words, cure, result}, first, known) {
     el('p', {}, english(words)),
     advice && el('p', {}, el('b', {}, t('to-do')), ' ', english(qualifyCommands(advice))),
     lines.length ? el('pre', {class: 'zone', dir: 'ltr', tabindex: '0'}, lines.join('\n')) : null,
-    ...typed(advice).map((text) => todo(text, known)),
+    ...suggestedCommands(advice).map((text) => suggestedCommand(text, definitions)),
     stops.length ? el('p', {class: 'small'}, t('doctor.stops', {what: formatList(stops.map((each) => t(`purpose.${each}`)))})) : null);
 }
 
@@ -91,22 +91,22 @@ function wrong({layer, stops, words, cure, result}, first, known) {
  * Extracts the commands from a remedy. They are in double quotes or follow "type:".
  * @param {string} advice
  */
-const typed = (advice) => [...advice.matchAll(/"([^\s"]+ [^"]+|timedatectl)"|^type: (.+)$/g)].map((found) => found[1] ?? found[2]);
+const suggestedCommands = (advice) => [...advice.matchAll(/"([^\s"]+ [^"]+|timedatectl)"|^type: (.+)$/g)].map((found) => found[1] ?? found[2]);
 
 /**
  * Shows a command to copy. A console command also gets a link to its prefilled form.
  * @param {string} text
- * @param {import('./commands/definitions.js').CommandDefinition[]} known
+ * @param {import('./commands/definitions.js').CommandDefinition[]} definitions
  */
-function todo(text, known) {
-  const own = text.replace(/^trestle /, '');
-  const verb = known.filter(({words}) => `${own} `.startsWith(`${words} `)).sort((a, b) => b.words.length - a.words.length)[0];
-  if (!verb) return commandLine(text);
+function suggestedCommand(text, definitions) {
+  const command = text.replace(/^trestle /, '');
+  const definition = definitions.filter(({words}) => `${command} `.startsWith(`${words} `)).sort((a, b) => b.words.length - a.words.length)[0];
+  if (!definition) return commandLine(text);
   const fields = new URLSearchParams();
-  const given = own.slice(verb.words.length).trim().split(/\s+/);
-  verb.arguments.forEach((parameter, i) => {
-    if (given[i] && !given[i].startsWith('<')) fields.set(fieldOf(parameter), given[i]);
+  const values = command.slice(definition.words.length).trim().split(/\s+/);
+  definition.arguments.forEach((parameter, i) => {
+    if (values[i] && !values[i].startsWith('<')) fields.set(fieldOf(parameter), values[i]);
   });
   return el('div', {class: 'todo'}, commandLine(text),
-    el('a', {class: 'button little', href: `#/do/${verb.words.replaceAll(' ', '/')}${fields.size ? `?${fields}` : ''}`}, t('doctor.open')));
+    el('a', {class: 'button little', href: `#/do/${definition.words.replaceAll(' ', '/')}${fields.size ? `?${fields}` : ''}`}, t('doctor.open')));
 }

@@ -11,7 +11,7 @@ const REFUSED = /** @type {Record<number, string>} */ ({
 /**
  * Shows the form, and calls `then` after a successful login.
  * @param {HTMLElement} page
- * @param {{ended: boolean, then: () => void}} how `ended` if a session has just expired
+ * @param {{ended: boolean, then: () => void}} options `ended` if a session has just expired
  */
 export function showLogin(page, {ended, then}) {
   document.title = `${t('login')} · Trestle`;
@@ -19,27 +19,27 @@ export function showLogin(page, {ended, then}) {
     required: true, 'aria-describedby': 'name-hint'});
   const password = el('input', {id: 'password', name: 'password', type: 'password', autocomplete: 'current-password', required: true,
     'aria-describedby': 'wrong'});
-  const wrong = el('p', {class: 'wrong', id: 'wrong', role: 'alert'});
-  const go = el('button', {class: 'button main'}, t('login'));
+  const errorMessage = el('p', {class: 'wrong', id: 'wrong', role: 'alert'});
+  const submitButton = el('button', {class: 'button main'}, t('login'));
 
   /** @param {SubmitEvent} event */
   async function submit(event) {
     event.preventDefault();
-    go.disabled = true;
+    submitButton.disabled = true;
     password.removeAttribute('aria-invalid');
-    fill(wrong);
+    fill(errorMessage);
     try {
       const {note} = await logIn(name.value.trim(), password.value);
       then();
       if (note) toast(t('login.here'));
-    } catch (refused) {
-      const status = refused instanceof ApiError ? refused.status : 0;
-      const words = /** @type {Error} */ (refused).message;
-      fill(wrong, REFUSED[status] ? t(REFUSED[status]) : words, status === 403 && el('p', {}, english(words)));
+    } catch (error) {
+      const status = error instanceof ApiError ? error.status : 0;
+      const words = /** @type {Error} */ (error).message;
+      fill(errorMessage, REFUSED[status] ? t(REFUSED[status]) : words, status === 403 && el('p', {}, english(words)));
       if (status === 401) password.setAttribute('aria-invalid', 'true');
       password.select();
     } finally {
-      go.disabled = false;
+      submitButton.disabled = false;
     }
   }
 
@@ -53,8 +53,8 @@ export function showLogin(page, {ended, then}) {
             el('h2', {class: 'sign'}, t('login.ended')), el('p', {class: 'small'}, t('login.ended.why'))),
           el('div', {class: 'field'}, el('label', {for: 'name'}, t('login.name')), name,
             el('span', {class: 'hint', id: 'name-hint'}, t('login.name.hint'))),
-          el('div', {class: 'field'}, el('label', {for: 'password'}, t('login.password')), password, wrong),
-          go,
+          el('div', {class: 'field'}, el('label', {for: 'password'}, t('login.password')), password, errorMessage),
+          submitButton,
           el('details', {class: 'small'}, el('summary', {}, t('login.none')), el('p', {}, t('login.none.why')), commandLine('trestle user add admin admin')),
           el('nav', {class: 'links', 'aria-label': t('for-guests')}, el('a', {href: '/join'}, t('join')), el('a', {href: '/relay-check'}, t('check-network')))))));
   name.focus();

@@ -45,7 +45,7 @@ function renderHeader() {
  */
 function showLocation(node, domain) {
   const where = document.getElementById('where');
-  if (where) where.textContent = domain ? t('where', {domain, node}) : node;
+  if (where) where.textContent = domain ? t('location', {domain, node}) : node;
 }
 
 /** Loads the default view, which is prefetched while the user logs in. */

@@ -81,7 +81,7 @@ export async function admitUser(credentials, {user, password, others}) {
  * @returns {Promise<Admission>}
  */
 export async function requestTicket(client, proof) {
-  const call = (await client.ask('set', client.domain, xml('admit', CALLS, proof))).getElementsByTagNameNS(CALLS, 'call')[0];
+  const call = (await client.sendIq('set', client.domain, xml('admit', CALLS, proof))).getElementsByTagNameNS(CALLS, 'call')[0];
   /** @param {string} name */
   const read = (name) => call.getAttribute(name) ?? '';
   return {call: read('jid'), name: read('name'), nickname: read('nickname'), ticket: read('ticket'), instance: read('instance')};

@@ -73,8 +73,8 @@ export class CallView {
         button('choose', t('join.devices'), () => devices.showModal()), button('leave', t('join.leave'), leave))));
     title.focus();
     call.addEventListener('change', () => this.#show(), {signal});
-    call.addEventListener('away', () => this.#lost(true), {signal});
-    call.addEventListener('back', () => this.#lost(false), {signal});
+    call.addEventListener('disconnected', () => this.#lost(true), {signal});
+    call.addEventListener('reconnected', () => this.#lost(false), {signal});
     call.addEventListener('muted', () => toast(t('join.muted-by-owner')), {signal});
     own.addEventListener('video', () => this.#show(), {signal});
     own.addEventListener('speaker', () => { for (const {tile} of this.#tiles.values()) this.#useSpeaker(tile); }, {signal});
@@ -114,7 +114,7 @@ export class CallView {
       if (present.has(nickname)) continue;
       tile.remove();
       this.#tiles.delete(nickname);
-      fill(this.#announcer, t('join.went', {name}));
+      fill(this.#announcer, t('join.left', {name}));
     }
     for (const [jid, person] of people) this.#draw(this.#tiles.get(nicknameOf(jid)) ?? this.#add(jid, person), person, media?.remote(jid) ?? null);
     this.alone.hidden = this.#tiles.size > 0;
@@ -172,11 +172,11 @@ export class CallView {
    */
   #add(jid, {name}) {
     const face = el('span', {class: 'face', 'aria-hidden': 'true'}), who = el('figcaption', {class: 'who'});
-    const made = {tile: el('figure', {class: 'tile'}, face, who), face, who, name, stream: null};
-    this.#tiles.set(nicknameOf(jid), made);
-    this.#own.before(made.tile); // Moving an existing video element would pause it.
-    fill(this.#announcer, t('join.came', {name}));
-    return made;
+    const created = {tile: el('figure', {class: 'tile'}, face, who), face, who, name, stream: null};
+    this.#tiles.set(nicknameOf(jid), created);
+    this.#own.before(created.tile); // Moving an existing video element would pause it.
+    fill(this.#announcer, t('join.joined', {name}));
+    return created;
   }
 
   /**

@@ -20,7 +20,7 @@ const REJOIN_GRACE_MILLIS = 10_000;
 /** The call is given up if no participant has ever been reached for this long. */
 const MEDIA_TIMEOUT_MILLIS = 45_000;
 /** The refusals that a retry cannot overcome. */
-const FINAL = ['not-allowed', 'forbidden', 'gone', 'jid-malformed'];
+const PERMANENT_ERRORS = ['not-allowed', 'forbidden', 'gone', 'jid-malformed'];
 
 /**
  * @typedef {object} Person
@@ -39,7 +39,7 @@ const elementOf = (event) => /** @type {CustomEvent<Element>} */ (event).detail;
 /** @param {Element} stanza */
 const conditionOf = (stanza) => stanza.getElementsByTagNameNS(CLIENT, 'error')[0]?.firstElementChild?.localName ?? '';
 
-/** Emits `change`, `away`, `back` and `muted`, and `over` with a {@link JoinError} when the call has ended for this participant. */
+/** Emits `change`, `disconnected`, `reconnected` and `muted`, and `ended` with a {@link JoinError} when the call has ended for this participant. */
 export class Call extends EventTarget {
   /** The other participants by their JID in the call. @type {Map<string, Person>} */
   people = new Map();
@@ -51,8 +51,8 @@ export class Call extends EventTarget {
   #listeners = new AbortController();
   #timer = 0;
   /** Counts the completed joins, so that late answers from an earlier stay are ignored. */
-  #stay = 0;
-  #inside = false;
+  #joinCount = 0;
+  #isJoined = false;
   #connected = true;
   #recovering = false;
   /** The bridge's proof that this participant has entered, which the server exchanges for a new ticket. */
@@ -82,20 +82,20 @@ export class Call extends EventTarget {
     client.addEventListener('presence', (event) => this.#presence(elementOf(event)), {signal});
     client.addEventListener('message', (event) => this.#message(elementOf(event)), {signal});
     client.addEventListener('iq', (event) => this.#request(elementOf(event)), {signal});
-    client.addEventListener('over', () => this.#end(new JoinError('login')), {signal});
-    client.addEventListener('away', () => this.#connection(false), {signal});
-    client.addEventListener('anew', () => {
+    client.addEventListener('ended', () => this.#end(new JoinError('login')), {signal});
+    client.addEventListener('disconnected', () => this.#connection(false), {signal});
+    client.addEventListener('replaced', () => {
       this.#connected = true;
       this.rejoin();
     }, {signal});
-    client.addEventListener('back', () => {
+    client.addEventListener('resumed', () => {
       this.#connection(true);
       this.#refreshRelays(); // The new server then pushes later changes.
       this.media?.resumed();
     }, {signal});
     for (const kind of ['audio', 'video']) {
       own.addEventListener(kind, () => {
-        if (this.#inside) this.#announce();
+        if (this.#isJoined) this.#announce();
         this.media?.trackChanged(kind);
       }, {signal});
     }
@@ -123,8 +123,8 @@ export class Call extends EventTarget {
 
   /** Discards the media connections and joins again, on whichever bridge hosts the call now. This is the one recovery operation. */
   rejoin() {
-    this.#inside = false;
-    this.#emit('away');
+    this.#isJoined = false;
+    this.#emit('disconnected');
     this.#rejoinIfMoved();
   }
 
@@ -146,15 +146,15 @@ export class Call extends EventTarget {
           if (!fresh && !await this.#renew()) return;
           await this.#refreshRelays();
           await this.#join(!fresh);
-          if (this.#inside) return;
+          if (this.#isJoined) return;
         } catch (failure) {
           if (failure instanceof JoinError) throw failure;
-          if (failure instanceof XmppError && FINAL.includes(failure.condition)) throw new JoinError(REFUSALS[failure.condition]);
+          if (failure instanceof XmppError && PERMANENT_ERRORS.includes(failure.condition)) throw new JoinError(REFUSALS[failure.condition]);
           // Media between participants may still flow, so the page keeps trying for as long as it does.
           if (performance.now() > deadline && ![...this.people.keys()].some((jid) => this.#hasMedia(jid))) {
             throw new JoinError(hasTicket ? 'bridge' : 'service');
           }
-          await new Promise((done) => setTimeout(done, RETRY_MILLIS));
+          await new Promise((resolve) => setTimeout(resolve, RETRY_MILLIS));
         }
       }
     } finally {
@@ -170,8 +170,8 @@ export class Call extends EventTarget {
       if (condition === 'not-authorized') throw new JoinError('bridge');
       throw condition === 'resource-constraint' && !this.#receipt ? new JoinError('full') : failure;
     });
-    if (this.#inside && next.instance === this.admission.instance) return false;
-    this.#inside = false;
+    if (this.#isJoined && next.instance === this.admission.instance) return false;
+    this.#isJoined = false;
     // A call that has moved has another JID. Its participants keep their nicknames, and so their tiles.
     const people = [...this.people];
     this.people.clear();
@@ -188,14 +188,14 @@ export class Call extends EventTarget {
   #join(again) {
     // A third-party bridge lists the participants only to a new occupant.
     if (again && !this.isSpace) this.#sendUnavailable();
-    return new Promise((done, failed) => {
+    return new Promise((resolve, reject) => {
       const timeout = setTimeout(() => finish(new Error('the call bridge did not answer')), JOIN_TIMEOUT_MILLIS);
       /** @param {Error} [failure] */
       const finish = (failure) => {
         clearTimeout(timeout);
         this.#joining = null;
-        if (failure) failed(failure);
-        else done();
+        if (failure) reject(failure);
+        else resolve();
       };
       this.#joining = {named: new Set(), finish};
       this.#announce(this.admission.ticket);
@@ -206,25 +206,25 @@ export class Call extends EventTarget {
    * Completes a join. The connections of the previous stay are discarded only here, so they work for as long as possible.
    * @param {Element | undefined} joined absent on a third-party bridge
    */
-  #entered(joined) {
+  #completeJoin(joined) {
     const named = this.#joining?.named;
     for (const [jid, person] of this.people) {
       if (named && !named.has(jid)) Object.assign(person, {here: false, keepUntil: performance.now() + REJOIN_GRACE_MILLIS});
     }
-    this.#stay++;
-    this.#inside = true;
+    this.#joinCount++;
+    this.#isJoined = true;
     this.#receipt = joined?.getAttribute('receipt') ?? '';
     this.locked = joined?.getAttribute('locked') === 'true';
     const createMedia = MEDIA_MODES[joined?.getAttribute('mode') ?? 'mesh'];
     if (!createMedia) return this.#fail(new JoinError('bridge'));
-    const {client, people, own, network} = this, stay = this.#stay;
+    const {client, people, own, network} = this, joinCount = this.#joinCount;
     this.media?.close();
     this.media = createMedia({client, people, own, network, callJid: this.admission.call, ownJid: this.#ownJid,
       session: joined?.parentElement?.getAttribute('session') ?? '',
-      refresh: () => this.#refreshRelays(), changed: () => this.#changed(), rejoin: () => stay === this.#stay && this.rejoin()});
+      refresh: () => this.#refreshRelays(), changed: () => this.#changed(), rejoin: () => joinCount === this.#joinCount && this.rejoin()});
     this.#joining?.finish();
     this.chat.resend();
-    this.#emit('back');
+    this.#emit('reconnected');
     this.#changed();
   }
 
@@ -232,7 +232,7 @@ export class Call extends EventTarget {
     if (this.#listeners.signal.aborted) return;
     this.#listeners.abort();
     clearInterval(this.#timer);
-    this.#inside = false;
+    this.#isJoined = false;
     this.media?.close();
     this.people.clear();
     this.#sendUnavailable();
@@ -245,7 +245,7 @@ export class Call extends EventTarget {
    * @param {string} [jid] the participant to mute or remove
    */
   moderate(action, jid) {
-    return this.client.ask('set', this.admission.call, xml('moderate', CALLS, {action, nickname: jid?.split('/')[1]}));
+    return this.client.sendIq('set', this.admission.call, xml('moderate', CALLS, {action, nickname: jid?.split('/')[1]}));
   }
 
   /**
@@ -262,7 +262,7 @@ export class Call extends EventTarget {
   }
 
   async #refreshRelays() {
-    const answer = await this.client.ask('get', this.client.domain, xml('services', SERVICES)).catch(() => null);
+    const answer = await this.client.sendIq('get', this.client.domain, xml('services', SERVICES)).catch(() => null);
     if (answer) this.network.iceServers = selectIceServers(answer);
   }
 
@@ -274,12 +274,12 @@ export class Call extends EventTarget {
     if (this.#unreachedSince && performance.now() - this.#unreachedSince > MEDIA_TIMEOUT_MILLIS) {
       this.#end(new JoinError(this.network.iceServers?.length ? 'media' : 'network'));
     }
-    if (!this.isSpace || !this.#inside || !this.#connected) return;
-    const stay = this.#stay;
-    const late = setTimeout(() => stay === this.#stay && this.#rejoinIfMoved(), PING_TIMEOUT_MILLIS);
-    this.client.ask('get', this.admission.call, xml('ping', PING)).then(() => clearTimeout(late), (failure) => {
+    if (!this.isSpace || !this.#isJoined || !this.#connected) return;
+    const joinCount = this.#joinCount;
+    const late = setTimeout(() => joinCount === this.#joinCount && this.#rejoinIfMoved(), PING_TIMEOUT_MILLIS);
+    this.client.sendIq('get', this.admission.call, xml('ping', PING)).then(() => clearTimeout(late), (failure) => {
       // A bridge that has restarted does not know its participants (XEP-0410).
-      if (stay === this.#stay && this.#inside && failure instanceof XmppError && failure.condition === 'not-acceptable') this.rejoin();
+      if (joinCount === this.#joinCount && this.#isJoined && failure instanceof XmppError && failure.condition === 'not-acceptable') this.rejoin();
     });
   }
 
@@ -313,13 +313,13 @@ export class Call extends EventTarget {
     if (from === this.#ownJid) return this.#ownPresence(presence, deliberate);
     const known = this.people.get(from);
     if (!type) {
-      const media = presence.getElementsByTagNameNS(CALLS, 'media')[0], stay = presence.getElementsByTagNameNS(CALLS, 'participant')[0];
+      const media = presence.getElementsByTagNameNS(CALLS, 'media')[0], participant = presence.getElementsByTagNameNS(CALLS, 'participant')[0];
       this.people.set(from, {
         name: presence.getElementsByTagNameNS(NICK, 'nick')[0]?.textContent?.trim().slice(0, 80) || '?',
         audible: media?.getAttribute('audio') !== 'off', shows: media?.getAttribute('video') ?? 'camera',
-        owner: this.isSpace && stay?.getAttribute('owner') === 'true', session: stay?.getAttribute('session') ?? '', here: true, keepUntil: 0});
+        owner: this.isSpace && participant?.getAttribute('owner') === 'true', session: participant?.getAttribute('session') ?? '', here: true, keepUntil: 0});
       this.#joining?.named.add(from);
-      if (this.#inside) this.media?.participantChanged(from);
+      if (this.#isJoined) this.media?.participantChanged(from);
     } else if (deliberate) {
       this.#drop(from);
     } else if (known) {
@@ -337,24 +337,24 @@ export class Call extends EventTarget {
     if (!type) {
       const joined = presence.getElementsByTagNameNS(CALLS, 'joined')[0];
       this.owner = this.isSpace && presence.getElementsByTagNameNS(CALLS, 'participant')[0]?.getAttribute('owner') === 'true';
-      if (this.isSpace ? !joined : this.#inside) return;
-      this.#entered(joined);
+      if (this.isSpace ? !joined : this.#isJoined) return;
+      this.#completeJoin(joined);
       const media = presence.getElementsByTagNameNS(CALLS, 'media')[0];
       // A device may have changed while the join was in flight.
       if (media?.getAttribute('video') !== this.own.shows || (media.getAttribute('audio') === 'on') !== this.own.isOn('audio')) this.#announce();
     } else if (presence.querySelector('status[code="307"]')) {
       this.#fail(new JoinError('removed'));
     } else if (type === 'unavailable') {
-      if (this.#inside && deliberate && !this.isSpace) this.#end(new JoinError('bridge'));
-      else if (this.#inside) this.rejoin();
+      if (this.#isJoined && deliberate && !this.isSpace) this.#end(new JoinError('bridge'));
+      else if (this.#isJoined) this.rejoin();
     } else if (!this.isSpace && condition === 'registration-required') {
       this.#fail(new JoinError('bridge'));
     } else if (this.#joining) {
       const full = condition === 'resource-constraint' && !this.#receipt;
       this.#joining.finish(full ? new JoinError('full') : new XmppError(condition));
     } else if (condition === 'policy-violation') {
-      setTimeout(() => this.#inside && this.#announce(), PING_MILLIS);
-    } else if (this.#inside) {
+      setTimeout(() => this.#isJoined && this.#announce(), PING_MILLIS);
+    } else if (this.#isJoined) {
       this.rejoin();
     }
   }
@@ -372,7 +372,7 @@ export class Call extends EventTarget {
       this.locked = notice.getAttribute('value') === 'true';
       this.#changed();
     } else if (name === 'muted') {
-      if (this.own.isOn('audio')) this.own.turn('audio');
+      if (this.own.isOn('audio')) this.own.toggle('audio');
       this.#emit('muted');
     } else {
       this.media?.handleNotice(notice);
@@ -394,7 +394,7 @@ export class Call extends EventTarget {
   /** @param {boolean} connected whether the XMPP session has a connection */
   #connection(connected) {
     this.#connected = connected;
-    this.#emit(connected && this.#inside ? 'back' : 'away');
+    this.#emit(connected && this.#isJoined ? 'reconnected' : 'disconnected');
   }
 
   /** @param {JoinError} failure ends the join in flight, or else the call */
@@ -405,7 +405,7 @@ export class Call extends EventTarget {
 
   /** @param {unknown} failure */
   #end(failure) {
-    if (!this.#listeners.signal.aborted) this.dispatchEvent(new CustomEvent('over', {detail: failure}));
+    if (!this.#listeners.signal.aborted) this.dispatchEvent(new CustomEvent('ended', {detail: failure}));
   }
 
   /** @param {string} type */

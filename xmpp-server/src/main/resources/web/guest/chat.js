@@ -29,12 +29,12 @@ export class Chat extends EventTarget {
   /** @param {string} text */
   send(text) {
     // XML cannot carry these characters, and the server would close the stream.
-    const legal = text.replace(/[^\t\n\r\u0020-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/gu, '').trim();
-    if (!legal) return;
+    const sanitized = text.replace(/[^\t\n\r\u0020-\ud7ff\ue000-\ufffd\u{10000}-\u{10ffff}]/gu, '').trim();
+    if (!sanitized) return;
     const key = `${this.#call.admission.nickname}/${crypto.randomUUID()}`;
     /** @type {ChatMessage} */
-    const message = {key, name: this.#call.name, text: legal, time: new Date(), own: true, state: 'sending'};
-    this.#put(message);
+    const message = {key, name: this.#call.name, text: sanitized, time: new Date(), own: true, state: 'sending'};
+    this.#store(message);
     this.#transmit(message);
   }
 
@@ -57,17 +57,17 @@ export class Chat extends EventTarget {
     if (failed) {
       // After any other error, the page rejoins and sends the message again.
       const final = stanza.querySelector('policy-violation, bad-request');
-      if (final && known?.state === 'sending') this.#put({...known, state: 'refused'});
+      if (final && known?.state === 'sending') this.#store({...known, state: 'refused'});
     } else if (known) {
-      if (known.state !== 'delivered') this.#put({...known, state: 'delivered'});
+      if (known.state !== 'delivered') this.#store({...known, state: 'delivered'});
     } else {
       const text = stanza.getElementsByTagNameNS(CLIENT, 'body')[0]?.textContent ?? '';
-      this.#put({key, name: this.#call.people.get(from)?.name ?? '?', text, time: new Date(), own: false, state: 'delivered'});
+      this.#store({key, name: this.#call.people.get(from)?.name ?? '?', text, time: new Date(), own: false, state: 'delivered'});
     }
   }
 
   /** @param {ChatMessage} message */
-  #put(message) {
+  #store(message) {
     this.messages.set(message.key, message);
     if (this.messages.size > MAX_MESSAGES) this.messages.delete([...this.messages.keys()][0]);
     this.dispatchEvent(new CustomEvent('message', {detail: message}));

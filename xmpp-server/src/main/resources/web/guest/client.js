@@ -5,39 +5,39 @@ import {CLIENT, XmppError, withTimeout, STANZAS, Stream, TIMEOUT_MILLIS, xml} fr
 const BIND = 'urn:ietf:params:xml:ns:xmpp-bind';
 const MANAGEMENT = 'urn:xmpp:sm:3';
 /** The resumption timeout in seconds. Other participants wait this long for a browser that has crashed. */
-const AWAY = 30;
+const RESUMPTION_SECONDS = 30;
 const WATCH_MILLIS = 250;
 /** An acknowledgement is requested after this time without input, and at this interval while stanzas are unacknowledged. */
 const IDLE_MILLIS = 1_250, ACKNOWLEDGE_MILLIS = 5_000;
 /** If that request is unanswered for this long, the session moves as soon as another connection can be opened. */
 const SUSPECT_MILLIS = 1_500;
 /** How long to keep reconnecting, in milliseconds. */
-const LONGEST = 180_000;
+const RECONNECT_LIMIT_MILLIS = 180_000;
 
 /** Errors that are specific to one server, so another server may accept the login. */
-const ELSEWHERE = ['temporary-auth-failure', 'system-shutdown', 'see-other-host', 'see-other-uri', 'host-unknown', 'resource-constraint',
+const SERVER_SPECIFIC_ERRORS = ['temporary-auth-failure', 'system-shutdown', 'see-other-host', 'see-other-uri', 'host-unknown', 'resource-constraint',
   'connection-timeout', 'internal-server-error', 'aborted'];
 
 /**
- * Emits `presence`, `message` and `iq` with an element, `away` on disconnect, `back` on resumption, `anew` when a new session replaces the old
- * one, and `over` when reconnecting has failed.
+ * Emits `presence`, `message` and `iq` with an element, `disconnected` on disconnect, `resumed` on resumption, `replaced` when a new session replaces the old
+ * one, and `ended` when reconnecting has failed.
  */
 export class Client extends EventTarget {
   /** @type {Stream | null} */
   #stream = null;
-  /** @type {Map<string, {to: string, done: (answer: Element) => void, failed: (why: Error) => void}>} */
-  #waiting = new Map();
-  #count = 0;
+  /** @type {Map<string, {to: string, resolve: (answer: Element) => void, reject: (error: Error) => void}>} */
+  #pendingRequests = new Map();
+  #requestCount = 0;
   /** The resumption ID; empty if the session cannot be resumed. */
-  #id = '';
+  #resumptionId = '';
   /** The XEP-0198 counts of stanzas received, and of stanzas that the server has acknowledged. */
-  #taken = 0;
+  #received = 0;
   #acknowledged = 0;
   /** @type {Element[]} */
   #sent = [];
   #counting = false;
-  #known = false;
-  #left = false;
+  #started = false;
+  #closed = false;
   /** The index of the current server. Reconnection starts with the next one. */
   #host = 0;
   #timer = 0;
@@ -61,19 +61,19 @@ export class Client extends EventTarget {
 
   /** Logs in to the first server that accepts the login. */
   async start() {
-    let why;
+    let firstError;
     for (const host of this.hosts) {
       try {
         await this.#connect(await openFirst([host], TIMEOUT_MILLIS));
-        this.#known = true;
+        this.#started = true;
         this.#timer = setInterval(() => this.#watch(), WATCH_MILLIS);
         return;
-      } catch (failed) {
-        why ??= failed;
-        if (isOurs(failed)) break;
+      } catch (error) {
+        firstError ??= error;
+        if (isPermanent(error)) break;
       }
     }
-    throw why;
+    throw firstError;
   }
 
   /** Opens a socket to any server, beginning with the one after the current server. Resolves to null if none answers. */
@@ -85,72 +85,72 @@ export class Client extends EventTarget {
   /** @param {{socket: WebSocket, host: string}} connection */
   async #connect({socket, host}) {
     this.#host = this.hosts.indexOf(host);
-    const stream = new Stream(socket, (element) => this.#came(element), () => this.#lost(stream));
+    const stream = new Stream(socket, (element) => this.#receive(element), () => this.#reconnect(stream));
     try {
       await stream.logIn(this.user, this.password);
-      const resumed = this.#id ? await stream.exchange(xml('resume', MANAGEMENT, {previd: this.#id, h: this.#taken})) : null;
-      if (this.#left) throw new Error('left');
+      const resumed = this.#resumptionId ? await stream.exchange(xml('resume', MANAGEMENT, {previd: this.#resumptionId, h: this.#received})) : null;
+      if (this.#closed) throw new Error('left');
       this.#stream = stream;
       if (resumed?.localName === 'resumed') {
         this.#acknowledge(resumed);
         for (const each of this.#sent) stream.send(each);
-        return this.#tell('back');
+        return this.#emit('resumed');
       }
-      await this.#begin(stream);
-    } catch (failed) {
+      await this.#startSession(stream);
+    } catch (error) {
       this.#stream = null;
       stream.close();
-      throw failed;
+      throw error;
     }
   }
 
   /** @param {Stream} stream */
-  async #begin(stream) {
-    this.#id = '';
+  async #startSession(stream) {
+    this.#resumptionId = '';
     this.#counting = false;
     this.#sent = [];
-    for (const each of this.#waiting.values()) each.failed(new Error('lost'));
-    await this.ask('set', '', xml('bind', BIND));
+    for (const each of this.#pendingRequests.values()) each.reject(new Error('lost'));
+    await this.sendIq('set', '', xml('bind', BIND));
     this.#counting = true;
-    const enabled = await stream.exchange(xml('enable', MANAGEMENT, {resume: 'true', max: AWAY}));
-    this.#id = enabled.getAttribute('id') ?? '';
-    this.#taken = this.#acknowledged = 0;
-    if (this.#known) this.#tell('anew');
+    const enabled = await stream.exchange(xml('enable', MANAGEMENT, {resume: 'true', max: RESUMPTION_SECONDS}));
+    this.#resumptionId = enabled.getAttribute('id') ?? '';
+    this.#received = this.#acknowledged = 0;
+    if (this.#started) this.#emit('replaced');
   }
 
   /**
    * @param {Stream} stream the closed or abandoned stream
    * @param {{socket: WebSocket, host: string} | null} [replacement] a socket that is already open
    */
-  async #lost(stream, replacement = null) {
+  async #reconnect(stream, replacement = null) {
     if (stream !== this.#stream) return;
     this.#stream = null;
-    this.#tell('away');
-    const end = performance.now() + LONGEST;
-    for (let tries = 0; !this.#left && performance.now() < end; tries++) {
-      const connection = (tries ? null : replacement) ?? await this.#openNext();
+    this.#emit('disconnected');
+    const end = performance.now() + RECONNECT_LIMIT_MILLIS;
+    for (let attempts = 0; !this.#closed && performance.now() < end; attempts++) {
+      const connection = (attempts ? null : replacement) ?? await this.#openNext();
       try {
         if (connection) return await this.#connect(connection);
-        tries += this.hosts.length - 1; // All servers have been tried.
-      } catch (failed) {
-        if (isOurs(failed)) break;
+        attempts += this.hosts.length - 1; // All servers have been tried.
+      } catch (error) {
+        if (isPermanent(error)) break;
       }
       // Try each server once immediately, then back off.
-      const round = Math.floor((tries + 1) / this.hosts.length);
-      await new Promise((done) => setTimeout(done, Math.min(round, 5) * 1000 * (0.5 + Math.random())));
+      const round = Math.floor((attempts + 1) / this.hosts.length);
+      await new Promise((resolve) => setTimeout(resolve, Math.min(round, 5) * 1000 * (0.5 + Math.random())));
     }
-    if (!this.#left) this.#tell('over');
+    if (!this.#closed) this.#emit('ended');
   }
 
   /** Pings the server, because a dead server may leave the connection open. */
   #watch() {
     const stream = this.#stream;
-    if (!stream || !this.#id) return;
+    if (!stream || !this.#resumptionId) return;
     const now = performance.now(), sinceRequest = now - this.#requestedAt;
-    if (this.#requestedAt > stream.heard) {
+    if (this.#requestedAt > stream.lastReceivedAt) {
       if (sinceRequest > TIMEOUT_MILLIS) stream.drop();
       else if (sinceRequest > SUSPECT_MILLIS && now > this.#replaceAt) this.#replaceIfSilent(stream);
-    } else if (now - stream.heard > IDLE_MILLIS || (this.#sent.length && sinceRequest > ACKNOWLEDGE_MILLIS)) {
+    } else if (now - stream.lastReceivedAt > IDLE_MILLIS || (this.#sent.length && sinceRequest > ACKNOWLEDGE_MILLIS)) {
       this.#requestedAt = now;
       stream.send(xml('r', MANAGEMENT));
     }
@@ -161,21 +161,21 @@ export class Client extends EventTarget {
    * @param {Stream} stream
    */
   async #replaceIfSilent(stream) {
-    const {heard} = stream;
+    const {lastReceivedAt} = stream;
     this.#replaceAt = Infinity;
     const replacement = await this.#openNext();
     this.#replaceAt = performance.now() + SUSPECT_MILLIS;
-    if (replacement && stream === this.#stream && stream.heard === heard) {
-      this.#lost(stream, replacement);
+    if (replacement && stream === this.#stream && stream.lastReceivedAt === lastReceivedAt) {
+      this.#reconnect(stream, replacement);
       stream.drop();
     } else {
       replacement?.socket.close();
     }
   }
 
-  /** @param {string} what */
-  #tell(what) {
-    this.dispatchEvent(new Event(what));
+  /** @param {string} type */
+  #emit(type) {
+    this.dispatchEvent(new Event(type));
   }
 
   /** @param {Element} element carries the server's handled count */
@@ -198,12 +198,12 @@ export class Client extends EventTarget {
    * @param {Element} content
    * @returns {Promise<Element>}
    */
-  ask(type, to, content) {
-    const id = `q${++this.#count}`;
+  sendIq(type, to, content) {
+    const id = `q${++this.#requestCount}`;
     /** @type {Promise<Element>} */
-    const answer = new Promise((done, failed) => this.#waiting.set(id, {to, done, failed}));
+    const answer = new Promise((resolve, reject) => this.#pendingRequests.set(id, {to, resolve, reject}));
     this.send(xml('iq', CLIENT, {type, id, to: to || null}, content));
-    return withTimeout(answer).finally(() => this.#waiting.delete(id));
+    return withTimeout(answer).finally(() => this.#pendingRequests.delete(id));
   }
 
   /**
@@ -218,37 +218,37 @@ export class Client extends EventTarget {
   }
 
   close() {
-    this.#left = true;
+    this.#closed = true;
     clearInterval(this.#timer);
     this.#stream?.close();
     this.#stream = null;
   }
 
   /** @param {Element} element */
-  #came(element) {
+  #receive(element) {
     if (element.namespaceURI === MANAGEMENT) {
-      if (element.localName === 'r') this.#stream?.send(xml('a', MANAGEMENT, {h: this.#taken}));
+      if (element.localName === 'r') this.#stream?.send(xml('a', MANAGEMENT, {h: this.#received}));
       if (element.localName === 'a') this.#acknowledge(element);
       return;
     }
     if (element.namespaceURI !== CLIENT) return;
-    this.#taken++;
+    this.#received++;
     const type = element.getAttribute('type');
     if (element.localName !== 'iq' || type === 'get' || type === 'set') {
       this.dispatchEvent(new CustomEvent(element.localName, {detail: element}));
       return;
     }
-    const asked = this.#waiting.get(element.getAttribute('id') ?? '');
+    const request = this.#pendingRequests.get(element.getAttribute('id') ?? '');
     // Accept a response only from the request's recipient.
-    if (!asked || (asked.to && asked.to !== element.getAttribute('from'))) return;
+    if (!request || (request.to && request.to !== element.getAttribute('from'))) return;
     const error = element.getElementsByTagNameNS(CLIENT, 'error')[0];
-    if (type === 'result') asked.done(element);
-    else asked.failed(new XmppError(error?.firstElementChild?.localName ?? 'undefined-condition'));
+    if (type === 'result') request.resolve(element);
+    else request.reject(new XmppError(error?.firstElementChild?.localName ?? 'undefined-condition'));
   }
 }
 
 /**
  * Returns whether every server would report the same error.
- * @param {unknown} failed
+ * @param {unknown} error
  */
-const isOurs = (failed) => failed instanceof XmppError && !ELSEWHERE.includes(failed.condition);
+const isPermanent = (error) => error instanceof XmppError && !SERVER_SPECIFIC_ERRORS.includes(error.condition);

@@ -47,16 +47,16 @@ export const button = (sign, words, press) =>
  * @param {AbortSignal} signal removes the listener
  */
 export function deviceButton(own, kind, signal) {
-  const made = button(kind, '', async () => {
-    if (!await own.turn(kind)) toast(t(kind === 'audio' ? 'join.no-microphone' : 'join.no-camera.why'));
+  const control = button(kind, '', async () => {
+    if (!await own.toggle(kind)) toast(t(kind === 'audio' ? 'join.no-microphone' : 'join.no-camera.why'));
   });
   const show = () => {
-    made.setAttribute('aria-pressed', String(own.isOn(kind)));
-    fill(made, icon(own.isOn(kind) ? kind : `${kind}-off`), el('span', {class: 'cut'}, t(kind === 'audio' ? 'join.microphone' : 'join.camera')));
+    control.setAttribute('aria-pressed', String(own.isOn(kind)));
+    fill(control, icon(own.isOn(kind) ? kind : `${kind}-off`), el('span', {class: 'cut'}, t(kind === 'audio' ? 'join.microphone' : 'join.camera')));
   };
   own.addEventListener(kind, show, {signal});
   show();
-  return made;
+  return control;
 }
 
 /**
@@ -66,11 +66,11 @@ export function deviceButton(own, kind, signal) {
  */
 export function screenButton(own, signal) {
   if (!navigator.mediaDevices?.getDisplayMedia) return null;
-  const made = button('screen', t('join.screen'), () => own.share());
-  const show = () => made.setAttribute('aria-pressed', String(own.shows === 'screen'));
+  const control = button('screen', t('join.screen'), () => own.share());
+  const show = () => control.setAttribute('aria-pressed', String(own.shows === 'screen'));
   own.addEventListener('video', show, {signal});
   show();
-  return made;
+  return control;
 }
 
 /**
@@ -79,7 +79,7 @@ export function screenButton(own, signal) {
  * @param {AbortSignal} signal
  */
 export function deviceSelectors(own, signal) {
-  const made = el('div', {class: 'choices'});
+  const control = el('div', {class: 'choices'});
   const show = async () => {
     const {audio, video, speaker} = await own.list();
     /**
@@ -92,14 +92,14 @@ export function deviceSelectors(own, signal) {
     const one = (name, words, all, chosen, choose) => (all.length < 2 ? null : el('div', {class: 'field'}, el('label', {for: name}, words),
       el('select', {id: name, onchange: (/** @type {Event} */ {target}) => choose(/** @type {HTMLSelectElement} */ (target).value)},
         ...all.map(({id, label}) => el('option', {value: id, selected: id === chosen}, label)))));
-    fill(made, one('microphones', t('join.microphone'), audio, own.chosen('audio'), (id) => own.choose('audio', id)),
+    fill(control, one('microphones', t('join.microphone'), audio, own.chosen('audio'), (id) => own.choose('audio', id)),
       one('cameras', t('join.camera'), video, own.chosen('video'), (id) => own.choose('video', id)),
-      one('speakers', t('join.speaker'), speaker, own.speaker, (id) => own.hear(id)));
+      one('speakers', t('join.speaker'), speaker, own.speaker, (id) => own.selectSpeaker(id)));
   };
   for (const kind of ['audio', 'video']) own.addEventListener(kind, show, {signal});
   navigator.mediaDevices?.addEventListener('devicechange', show, {signal});
   show();
-  return made;
+  return control;
 }
 
 /**

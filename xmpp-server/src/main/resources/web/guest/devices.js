@@ -2,7 +2,7 @@
 
 /** @typedef {'audio' | 'video'} Kind */
 
-const WANTED = /** @type {Record<Kind, MediaTrackConstraints>} */ ({
+const CONSTRAINTS = /** @type {Record<Kind, MediaTrackConstraints>} */ ({
   audio: {}, video: {width: {ideal: 1280}, height: {ideal: 720}, facingMode: 'user'}});
 const KINDS = /** @type {const} */ (['audio', 'video']);
 const OUTPUTS = 'audiooutput';
@@ -19,16 +19,16 @@ export class Devices extends EventTarget {
   speaker = '';
 
   /** Whether the initial device request is still pending. */
-  asks = true;
+  isStarting = true;
 
   /** Requests both devices together, then separately if one is missing or denied. */
   async start() {
-    if (!await this.#take({audio: WANTED.audio, video: WANTED.video})) {
-      await this.#take({audio: WANTED.audio});
-      await this.#take({video: WANTED.video});
+    if (!await this.#acquire({audio: CONSTRAINTS.audio, video: CONSTRAINTS.video})) {
+      await this.#acquire({audio: CONSTRAINTS.audio});
+      await this.#acquire({video: CONSTRAINTS.video});
     }
-    this.asks = false;
-    for (const kind of KINDS) this.#tell(kind);
+    this.isStarting = false;
+    for (const kind of KINDS) this.#emit(kind);
   }
 
   /**
@@ -56,14 +56,14 @@ export class Devices extends EventTarget {
    * Toggles a device, and returns false if it is unavailable. The camera is released when off, so that its light goes out.
    * @param {Kind} kind
    */
-  async turn(kind) {
+  async toggle(kind) {
     const track = this.#tracks[kind];
-    if (!track) return this.#take({[kind]: WANTED[kind]});
+    if (!track) return this.#acquire({[kind]: CONSTRAINTS[kind]});
     if (kind === 'audio') {
       track.enabled = !track.enabled;
-      this.#tell(kind);
+      this.#emit(kind);
     } else {
-      this.#put(kind, null);
+      this.#setTrack(kind, null);
     }
     return true;
   }
@@ -74,15 +74,15 @@ export class Devices extends EventTarget {
    */
   choose(kind, id) {
     this.#tracks[kind]?.stop(); // Some systems open only one device at a time.
-    return this.#take({[kind]: {...WANTED[kind], facingMode: undefined, deviceId: {exact: id}}});
+    return this.#acquire({[kind]: {...CONSTRAINTS[kind], facingMode: undefined, deviceId: {exact: id}}});
   }
 
   /** Lists the selectable devices. Browsers reveal them only after permission is granted. */
   async list() {
     const all = await navigator.mediaDevices?.enumerateDevices() ?? [];
     /** @param {string} kind */
-    const of = (kind) => all.filter((each) => each.kind === kind && each.deviceId).map(({deviceId, label}) => ({id: deviceId, label}));
-    return {audio: of('audioinput'), video: of('videoinput'), speaker: 'setSinkId' in HTMLMediaElement.prototype ? of(OUTPUTS) : []};
+    const devicesOf = (kind) => all.filter((each) => each.kind === kind && each.deviceId).map(({deviceId, label}) => ({id: deviceId, label}));
+    return {audio: devicesOf('audioinput'), video: devicesOf('videoinput'), speaker: 'setSinkId' in HTMLMediaElement.prototype ? devicesOf(OUTPUTS) : []};
   }
 
   /** @param {Kind} kind */
@@ -91,36 +91,36 @@ export class Devices extends EventTarget {
   }
 
   /** @param {string} id the output device */
-  hear(id) {
+  selectSpeaker(id) {
     this.speaker = id;
     this.dispatchEvent(new Event('speaker'));
   }
 
   /** Toggles sending the screen instead of the camera. */
   async share() {
-    if (this.#screen) return this.#unshare();
+    if (this.#screen) return this.#stopSharing();
     const [track] = (await navigator.mediaDevices.getDisplayMedia({video: true}).catch(() => null))?.getVideoTracks() ?? [];
     if (!track) return;
     track.contentHint = 'detail';
-    track.addEventListener('ended', () => this.#unshare());
+    track.addEventListener('ended', () => this.#stopSharing());
     this.#screen = track;
-    this.#tell('video');
+    this.#emit('video');
   }
 
-  #unshare() {
+  #stopSharing() {
     this.#screen?.stop();
     this.#screen = null;
-    this.#tell('video');
+    this.#emit('video');
   }
 
   stop() {
     for (const each of [this.#tracks.audio, this.#tracks.video, this.#screen]) each?.stop();
   }
 
-  /** @param {MediaStreamConstraints} what */
-  async #take(what) {
-    const stream = await navigator.mediaDevices?.getUserMedia(what).catch(() => null);
-    for (const track of stream?.getTracks() ?? []) this.#put(/** @type {Kind} */ (track.kind), track);
+  /** @param {MediaStreamConstraints} constraints */
+  async #acquire(constraints) {
+    const stream = await navigator.mediaDevices?.getUserMedia(constraints).catch(() => null);
+    for (const track of stream?.getTracks() ?? []) this.#setTrack(/** @type {Kind} */ (track.kind), track);
     return Boolean(stream);
   }
 
@@ -128,7 +128,7 @@ export class Devices extends EventTarget {
    * @param {Kind} kind
    * @param {MediaStreamTrack | null} track
    */
-  #put(kind, track) {
+  #setTrack(kind, track) {
     const old = this.#tracks[kind];
     old?.stop();
     this.#tracks[kind] = track;
@@ -136,37 +136,37 @@ export class Devices extends EventTarget {
       if (old) this.picture.removeTrack(old);
       if (track) this.picture.addTrack(track);
     }
-    track?.addEventListener('ended', () => this.#tracks[kind] === track && this.#put(kind, null)); // The device was unplugged.
-    this.#tell(kind);
+    track?.addEventListener('ended', () => this.#tracks[kind] === track && this.#setTrack(kind, null)); // The device was unplugged.
+    this.#emit(kind);
   }
 
   /** @param {Kind} kind */
-  #tell(kind) {
+  #emit(kind) {
     this.dispatchEvent(new Event(kind));
   }
 
   /**
    * Reports the microphone level, from 0 to 1, ten times a second until the returned function is called.
-   * @param {(level: number) => void} tell
+   * @param {(level: number) => void} onLevel
    */
-  listen(tell) {
+  listen(onLevel) {
     /** @type {AnalyserNode | null} created lazily, because that takes a second on some systems */
     let analyser = null;
     const samples = new Float32Array(512);
     /** @type {MediaStreamTrack | null} */
-    let heard = null;
+    let measuredTrack = null;
     /** @type {AudioNode | null} */
     let source = null;
     const timer = setInterval(() => {
-      if (heard !== this.#tracks.audio) {
+      if (measuredTrack !== this.#tracks.audio) {
         source?.disconnect();
-        heard = this.#tracks.audio;
+        measuredTrack = this.#tracks.audio;
         analyser ??= new AnalyserNode(new AudioContext(), {fftSize: samples.length});
-        source = heard && new MediaStreamAudioSourceNode(/** @type {AudioContext} */ (analyser.context), {mediaStream: new MediaStream([heard])});
+        source = measuredTrack && new MediaStreamAudioSourceNode(/** @type {AudioContext} */ (analyser.context), {mediaStream: new MediaStream([measuredTrack])});
         source?.connect(analyser);
       }
-      if (heard) analyser?.getFloatTimeDomainData(samples);
-      tell(heard ? Math.min(1, Math.sqrt(samples.reduce((sum, each) => sum + each * each, 0) / samples.length) * 4) : 0);
+      if (measuredTrack) analyser?.getFloatTimeDomainData(samples);
+      onLevel(measuredTrack ? Math.min(1, Math.sqrt(samples.reduce((sum, each) => sum + each * each, 0) / samples.length) * 4) : 0);
     }, 100);
     return () => {
       clearInterval(timer);

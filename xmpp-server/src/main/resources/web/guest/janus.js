@@ -44,7 +44,7 @@ export class JanusMedia {
     }
     sending.enqueue(async () => {
       await sending.peer.setLocalDescription();
-      const result = await this.#ask('publish', {}, sending.peer.localDescription?.sdp ?? '');
+      const result = await this.#sendRequest('publish', {}, sending.peer.localDescription?.sdp ?? '');
       await sending.setRemote('answer', result.getElementsByTagNameNS(MEDIA, 'answer')[0]?.textContent ?? '');
     });
     this.#scheduleReport(REPORT_MILLIS);
@@ -125,9 +125,9 @@ export class JanusMedia {
     stalls = stalls.filter((time) => performance.now() - time < STALL_MEMORY_MILLIS);
     return new ServerConnection(network, stalls.length < FREQUENT_STALLS ? STALL_MILLIS : PATIENT_STALL_MILLIS, {
       changed,
-      candidate: (candidate) => { this.#ask('candidate', {connection}, candidate).catch(() => undefined); }, // Another one may work.
-      failed: (why) => {
-        console.warn(`the ${connection} connection has failed:`, why);
+      candidate: (candidate) => { this.#sendRequest('candidate', {connection}, candidate).catch(() => undefined); }, // Another one may work.
+      failed: (error) => {
+        console.warn(`the ${connection} connection has failed:`, error);
         setTimeout(() => this.#closed || rejoin(), FAILURE_DELAY_MILLIS);
       },
       stalled: () => {
@@ -148,7 +148,7 @@ export class JanusMedia {
       await receiving.setRemote('offer', offer.getElementsByTagNameNS(MEDIA, 'sdp')[0]?.textContent ?? '');
       await receiving.peer.setLocalDescription();
       this.#assignFeeds([...offer.getElementsByTagNameNS(MEDIA, 'stream')], receiving.peer.getTransceivers());
-      await this.#ask('answer', {version}, receiving.peer.localDescription?.sdp ?? '');
+      await this.#sendRequest('answer', {version}, receiving.peer.localDescription?.sdp ?? '');
     });
   }
 
@@ -186,7 +186,7 @@ export class JanusMedia {
     if (this.#receiving) {
       const tiles = [...this.#context.people].filter(([jid, {here}]) => here && this.#heights.has(jid))
         .map(([jid, {session}]) => xml('tile', MEDIA, {feed: session, height: this.#heights.get(jid)}));
-      await this.#ask('view', {loss: this.#lossPercent(this.#receiving.packets)}, ...tiles).catch(() => undefined);
+      await this.#sendRequest('view', {loss: this.#lossPercent(this.#receiving.packets)}, ...tiles).catch(() => undefined);
     }
     this.#scheduleReport(REPORT_MILLIS);
   }
@@ -207,8 +207,8 @@ export class JanusMedia {
    * @param {Record<string, string | number>} attributes
    * @param {...(Element | string)} content
    */
-  #ask(name, attributes, ...content) {
+  #sendRequest(name, attributes, ...content) {
     const {client, callJid, session} = this.#context;
-    return client.ask('set', callJid, xml(name, MEDIA, {session, ...attributes}, ...content));
+    return client.sendIq('set', callJid, xml(name, MEDIA, {session, ...attributes}, ...content));
   }
 }

@@ -10,22 +10,22 @@ const DTLS = 'urn:xmpp:jingle:apps:dtls:0';
 const GROUP = 'urn:xmpp:jingle:apps:grouping:0';
 const SENDERS = {sendrecv: 'both', sendonly: 'initiator', recvonly: 'responder', inactive: 'none'};
 /** Received values are copied into SDP tokens and lines, so they must not contain separators. */
-const WORD = /^[\x21-\x7e]+$/;
-const LINE = /^[\x20-\x7e]*$/;
+const SDP_TOKEN = /^[\x21-\x7e]+$/;
+const SDP_LINE = /^[\x20-\x7e]*$/;
 
 /**
  * @param {string} section
  * @param {string} name
  * @returns {string[]} the values of all attributes of this name
  */
-const all = (section, name) => section.split('\r\n').filter((line) => line.startsWith(`a=${name}:`)).map((line) => line.slice(name.length + 3));
+const attributeValues = (section, name) => section.split('\r\n').filter((line) => line.startsWith(`a=${name}:`)).map((line) => line.slice(name.length + 3));
 
 /**
  * Returns a lookup of attributes in a media section, with the session level as the fallback.
  * @param {string} section
  * @param {string} head
  */
-const first = (section, head) => (/** @type {string} */ name) => all(section, name)[0] ?? all(head, name)[0] ?? '';
+const attributeLookup = (section, head) => (/** @type {string} */ name) => attributeValues(section, name)[0] ?? attributeValues(head, name)[0] ?? '';
 
 /**
  * Converts SDP to one content element per media section, plus their group.
@@ -35,7 +35,7 @@ const first = (section, head) => (/** @type {string} */ name) => all(section, na
 export function toJingle(sdp, initiates) {
   const [head, ...media] = sdp.split(/\r\n(?=m=)/);
   const contents = media.map((section) => content(section, head, initiates));
-  const names = all(head, 'group').find((group) => group.startsWith('BUNDLE '))?.split(' ').slice(1) ?? [];
+  const names = attributeValues(head, 'group').find((group) => group.startsWith('BUNDLE '))?.split(' ').slice(1) ?? [];
   return [...contents, xml('group', GROUP, {semantics: 'BUNDLE'}, ...names.map((name) => xml('content', GROUP, {name})))];
 }
 
@@ -46,48 +46,48 @@ export function toJingle(sdp, initiates) {
  */
 function content(section, head, initiates) {
   const [kind, , , ...formats] = section.slice(2, section.indexOf('\r\n')).split(' ');
-  const one = first(section, head);
+  const attribute = attributeLookup(section, head);
   const description = xml('description', RTP, {media: kind});
   for (const id of formats) {
-    const [name, clockrate, channels] = (all(section, 'rtpmap').find((line) => line.startsWith(`${id} `))?.slice(id.length + 1) ?? '').split('/');
+    const [name, clockrate, channels] = (attributeValues(section, 'rtpmap').find((line) => line.startsWith(`${id} `))?.slice(id.length + 1) ?? '').split('/');
     if (!name) continue;
     const type = xml('payload-type', RTP, {id, name, clockrate, channels});
-    for (const line of all(section, 'fmtp')) {
+    for (const line of attributeValues(section, 'fmtp')) {
       if (!line.startsWith(`${id} `)) continue;
       for (const part of line.slice(id.length + 1).split(';')) {
         const at = part.indexOf('=');
         type.append(xml('parameter', RTP, {name: at < 0 ? '' : part.slice(0, at).trim(), value: part.slice(at + 1).trim()}));
       }
     }
-    for (const line of all(section, 'rtcp-fb')) {
-      const [of, what, subtype] = line.split(' ');
-      if (of === id) type.append(xml('rtcp-fb', FEEDBACK, {type: what, subtype}));
+    for (const line of attributeValues(section, 'rtcp-fb')) {
+      const [of, feedbackType, subtype] = line.split(' ');
+      if (of === id) type.append(xml('rtcp-fb', FEEDBACK, {type: feedbackType, subtype}));
     }
     description.append(type);
   }
-  for (const line of all(section, 'extmap')) {
+  for (const line of attributeValues(section, 'extmap')) {
     const [id, uri] = line.split(' ');
     description.append(xml('rtp-hdrext', EXTENSIONS, {id: id.split('/')[0], uri}));
   }
   description.append(xml('rtcp-mux', RTP));
-  const way = /** @type {(keyof typeof SENDERS)[]} */ (Object.keys(SENDERS)).find((each) => section.includes(`\r\na=${each}`)) ?? 'sendrecv';
-  const own = initiates ? SENDERS[way] : {initiator: 'responder', responder: 'initiator', both: 'both', none: 'none'}[SENDERS[way]];
-  return xml('content', JINGLE, {creator: 'initiator', name: one('mid'), senders: own}, description, transport(one));
+  const direction = /** @type {(keyof typeof SENDERS)[]} */ (Object.keys(SENDERS)).find((each) => section.includes(`\r\na=${each}`)) ?? 'sendrecv';
+  const own = initiates ? SENDERS[direction] : {initiator: 'responder', responder: 'initiator', both: 'both', none: 'none'}[SENDERS[direction]];
+  return xml('content', JINGLE, {creator: 'initiator', name: attribute('mid'), senders: own}, description, transport(attribute));
 }
 
-/** @param {(name: string) => string} one looks up an SDP attribute */
-function transport(one) {
-  const [hash, print] = one('fingerprint').split(' ');
-  return xml('transport', ICE, {ufrag: one('ice-ufrag'), pwd: one('ice-pwd')}, xml('fingerprint', DTLS, {hash, setup: one('setup')}, print ?? ''));
+/** @param {(name: string) => string} attribute looks up an SDP attribute */
+function transport(attribute) {
+  const [hash, fingerprint] = attribute('fingerprint').split(' ');
+  return xml('transport', ICE, {ufrag: attribute('ice-ufrag'), pwd: attribute('ice-pwd')}, xml('fingerprint', DTLS, {hash, setup: attribute('setup')}, fingerprint ?? ''));
 }
 
 /**
  * @param {Element} of
  * @param {string} name
  */
-function word(of, name) {
+function tokenAttribute(of, name) {
   const value = of.getAttribute(name) ?? '';
-  if (value && !WORD.test(value)) throw new Error(`${name} is no word`);
+  if (value && !SDP_TOKEN.test(value)) throw new Error(`${name} is no word`);
   return value;
 }
 
@@ -97,9 +97,9 @@ function word(of, name) {
  */
 export function toSdp(jingle, initiates) {
   const contents = [...jingle.children].filter((each) => each.localName === 'content');
-  const lines = ['v=0', 'o=- 1 2 IN IP4 127.0.0.1', 's=-', 't=0 0', `a=group:BUNDLE ${contents.map((each) => word(each, 'name')).join(' ')}`, 'a=ice-options:trickle'];
+  const lines = ['v=0', 'o=- 1 2 IN IP4 127.0.0.1', 's=-', 't=0 0', `a=group:BUNDLE ${contents.map((each) => tokenAttribute(each, 'name')).join(' ')}`, 'a=ice-options:trickle'];
   for (const each of contents) lines.push(...section(each, initiates));
-  if (!lines.every((line) => LINE.test(line))) throw new Error('a line has signs that no description has');
+  if (!lines.every((line) => SDP_LINE.test(line))) throw new Error('a line has signs that no description has');
   return `${lines.join('\r\n')}\r\n`;
 }
 
@@ -110,24 +110,24 @@ export function toSdp(jingle, initiates) {
 function section(part, initiates) {
   const description = part.getElementsByTagNameNS(RTP, 'description')[0];
   const transport = part.getElementsByTagNameNS(ICE, 'transport')[0];
-  const print = transport.getElementsByTagNameNS(DTLS, 'fingerprint')[0];
+  const fingerprint = transport.getElementsByTagNameNS(DTLS, 'fingerprint')[0];
   const types = [...description.getElementsByTagNameNS(RTP, 'payload-type')];
-  const senders = word(part, 'senders') || 'both';
+  const senders = tokenAttribute(part, 'senders') || 'both';
   const sends = senders === 'both' || senders === (initiates ? 'initiator' : 'responder');
-  const hears = senders === 'both' || senders === (initiates ? 'responder' : 'initiator');
+  const receives = senders === 'both' || senders === (initiates ? 'responder' : 'initiator');
   const lines = [
-    `m=${word(description, 'media')} 9 UDP/TLS/RTP/SAVPF ${types.map((type) => word(type, 'id')).join(' ')}`, 'c=IN IP4 0.0.0.0', `a=mid:${word(part, 'name')}`,
-    `a=${sends ? (hears ? 'sendrecv' : 'sendonly') : hears ? 'recvonly' : 'inactive'}`, 'a=rtcp-mux',
-    `a=ice-ufrag:${word(transport, 'ufrag')}`, `a=ice-pwd:${word(transport, 'pwd')}`,
-    `a=fingerprint:${word(print, 'hash')} ${(print.textContent ?? '').trim()}`, `a=setup:${word(print, 'setup')}`];
+    `m=${tokenAttribute(description, 'media')} 9 UDP/TLS/RTP/SAVPF ${types.map((type) => tokenAttribute(type, 'id')).join(' ')}`, 'c=IN IP4 0.0.0.0', `a=mid:${tokenAttribute(part, 'name')}`,
+    `a=${sends ? (receives ? 'sendrecv' : 'sendonly') : receives ? 'recvonly' : 'inactive'}`, 'a=rtcp-mux',
+    `a=ice-ufrag:${tokenAttribute(transport, 'ufrag')}`, `a=ice-pwd:${tokenAttribute(transport, 'pwd')}`,
+    `a=fingerprint:${tokenAttribute(fingerprint, 'hash')} ${(fingerprint.textContent ?? '').trim()}`, `a=setup:${tokenAttribute(fingerprint, 'setup')}`];
   for (const type of types) {
-    const id = word(type, 'id'), channels = word(type, 'channels');
-    lines.push(`a=rtpmap:${id} ${word(type, 'name')}/${word(type, 'clockrate')}${channels && channels !== '1' ? `/${channels}` : ''}`);
-    const given = [...type.getElementsByTagNameNS(RTP, 'parameter')].map((each) => [word(each, 'name'), word(each, 'value')].filter(Boolean).join('='));
-    if (given.length) lines.push(`a=fmtp:${id} ${given.join(';')}`);
-    for (const each of type.getElementsByTagNameNS(FEEDBACK, 'rtcp-fb')) lines.push(`a=rtcp-fb:${id} ${[word(each, 'type'), word(each, 'subtype')].filter(Boolean).join(' ')}`);
+    const id = tokenAttribute(type, 'id'), channels = tokenAttribute(type, 'channels');
+    lines.push(`a=rtpmap:${id} ${tokenAttribute(type, 'name')}/${tokenAttribute(type, 'clockrate')}${channels && channels !== '1' ? `/${channels}` : ''}`);
+    const parameters = [...type.getElementsByTagNameNS(RTP, 'parameter')].map((each) => [tokenAttribute(each, 'name'), tokenAttribute(each, 'value')].filter(Boolean).join('='));
+    if (parameters.length) lines.push(`a=fmtp:${id} ${parameters.join(';')}`);
+    for (const each of type.getElementsByTagNameNS(FEEDBACK, 'rtcp-fb')) lines.push(`a=rtcp-fb:${id} ${[tokenAttribute(each, 'type'), tokenAttribute(each, 'subtype')].filter(Boolean).join(' ')}`);
   }
-  for (const each of description.getElementsByTagNameNS(EXTENSIONS, 'rtp-hdrext')) lines.push(`a=extmap:${word(each, 'id')} ${word(each, 'uri')}`);
+  for (const each of description.getElementsByTagNameNS(EXTENSIONS, 'rtp-hdrext')) lines.push(`a=extmap:${tokenAttribute(each, 'id')} ${tokenAttribute(each, 'uri')}`);
   return lines;
 }
 
@@ -138,9 +138,9 @@ function section(part, initiates) {
 export function transports(sdp) {
   const [head, ...media] = sdp.split(/\r\n(?=m=)/);
   return media.map((section) => {
-    const one = first(section, head), made = transport(one);
-    made.append(...all(section, 'candidate').filter((line) => line.includes(' udp ')).map(way));
-    return xml('content', JINGLE, {creator: 'initiator', name: one('mid')}, made);
+    const attribute = attributeLookup(section, head), element = transport(attribute);
+    element.append(...attributeValues(section, 'candidate').filter((line) => line.includes(' udp ')).map(candidateElement));
+    return xml('content', JINGLE, {creator: 'initiator', name: attribute('mid')}, element);
   });
 }
 
@@ -152,9 +152,9 @@ export function transports(sdp) {
 export function applyIceRestart(sdp, jingle) {
   const ice = jingle.getElementsByTagNameNS(ICE, 'transport')[0], dtls = ice.getElementsByTagNameNS(DTLS, 'fingerprint')[0];
   /** @type {Record<string, string>} */
-  const now = {'ice-ufrag': word(ice, 'ufrag'), 'ice-pwd': word(ice, 'pwd'), setup: word(dtls, 'setup')};
+  const replacements = {'ice-ufrag': tokenAttribute(ice, 'ufrag'), 'ice-pwd': tokenAttribute(ice, 'pwd'), setup: tokenAttribute(dtls, 'setup')};
   return sdp.split('\r\n').filter((line) => !/^a=(candidate:|end-of-candidates)/.test(line))
-    .map((line) => line.replace(/^a=(ice-ufrag|ice-pwd|setup):.*/, (_, name) => `a=${name}:${now[name]}`)).join('\r\n');
+    .map((line) => line.replace(/^a=(ice-ufrag|ice-pwd|setup):.*/, (_, name) => `a=${name}:${replacements[name]}`)).join('\r\n');
 }
 
 /**
@@ -162,10 +162,10 @@ export function applyIceRestart(sdp, jingle) {
  * @param {RTCIceCandidate} found
  */
 export const candidate = (found) => xml('content', JINGLE, {creator: 'initiator', name: found.sdpMid},
-  xml('transport', ICE, {ufrag: found.usernameFragment}, way(found.candidate.replace(/^candidate:/, ''))));
+  xml('transport', ICE, {ufrag: found.usernameFragment}, candidateElement(found.candidate.replace(/^candidate:/, ''))));
 
 /** @param {string} line an SDP candidate */
-function way(line) {
+function candidateElement(line) {
   const [foundation, component, protocol, priority, ip, port, , type, ...more] = line.split(' ');
   /** @param {string} name */
   const after = (name) => (more.includes(name) ? more[more.indexOf(name) + 1] : null);
@@ -181,6 +181,6 @@ function way(line) {
 export const candidates = (jingle) =>
   [...jingle.getElementsByTagNameNS(ICE, 'candidate')].map((each) => ({
     sdpMid: each.closest('content')?.getAttribute('name') ?? '0',
-    candidate: `candidate:${['foundation', 'component', 'protocol', 'priority', 'ip', 'port'].map((name) => word(each, name)).join(' ')} typ ${word(each, 'type')}`
-      + (each.hasAttribute('rel-addr') ? ` raddr ${word(each, 'rel-addr')} rport ${word(each, 'rel-port')}` : ''),
+    candidate: `candidate:${['foundation', 'component', 'protocol', 'priority', 'ip', 'port'].map((name) => tokenAttribute(each, name)).join(' ')} typ ${tokenAttribute(each, 'type')}`
+      + (each.hasAttribute('rel-addr') ? ` raddr ${tokenAttribute(each, 'rel-addr')} rport ${tokenAttribute(each, 'rel-port')}` : ''),
   }));

@@ -58,21 +58,21 @@ export function showJoinForm(page, own, policy, typed, go) {
     nameField.hidden = submit.hidden = closed;
     account.hidden = !signIn;
     user.required = password.required = signIn;
-    fill(submit, t(signIn ? 'join.go.signed-in' : 'join.go'));
+    fill(submit, t(signIn ? 'join.submit.signed-in' : 'join.submit'));
     fill(switchMode, t(signIn ? 'join.as-guest' : 'join.sign-in'));
   };
   showFields();
 
-  const mirror = el('div', {class: 'mirror own'}), level = el('meter', {min: 0, max: 1, value: 0, 'aria-label': t('join.heard')});
-  const heard = el('div', {class: 'level'});
+  const mirror = el('div', {class: 'mirror own'}), level = el('meter', {min: 0, max: 1, value: 0, 'aria-label': t('join.level')});
+  const levelMeter = el('div', {class: 'level'});
   const seen = videoElement(own.picture, true);
-  const blind = el('div', {class: 'say'}, el('h2', {}, t('join.no-camera')), el('p', {}, t('join.no-camera.why')));
-  mirror.append(seen, blind, el('div', {class: 'switches'}, deviceButton(own, 'audio', signal), deviceButton(own, 'video', signal)));
+  const noCameraNotice = el('div', {class: 'say'}, el('h2', {}, t('join.no-camera')), el('p', {}, t('join.no-camera.why')));
+  mirror.append(seen, noCameraNotice, el('div', {class: 'switches'}, deviceButton(own, 'audio', signal), deviceButton(own, 'video', signal)));
   const show = () => {
     seen.hidden = !own.isOn('video');
-    blind.hidden = own.asks || own.isOn('video');
-    if (own.track('audio')) fill(heard, el('span', {}, t('join.heard')), level);
-    else fill(heard, own.asks ? '' : t('join.no-microphone'));
+    noCameraNotice.hidden = own.isStarting || own.isOn('video');
+    if (own.track('audio')) fill(levelMeter, el('span', {}, t('join.level')), level);
+    else fill(levelMeter, own.isStarting ? '' : t('join.no-microphone'));
   };
   for (const kind of ['audio', 'video']) own.addEventListener(kind, show, {signal});
   const stop = own.listen((loud) => { level.value = loud; });
@@ -82,7 +82,7 @@ export function showJoinForm(page, own, policy, typed, go) {
     el('header', {class: 'top'}, brand('/join')),
     el('main', {class: 'before'},
       el('h1', {}, t('join')),
-      el('section', {class: 'look', 'aria-label': t('join.preview')}, mirror, heard),
+      el('section', {class: 'look', 'aria-label': t('join.preview')}, mirror, levelMeter),
       el('form', {class: 'form', onsubmit: (/** @type {SubmitEvent} */ event) => {
         event.preventDefault();
         end.abort();

@@ -15,15 +15,15 @@ const query = new URLSearchParams(location.search);
 /** Relay-only mode hides the guest's address from other participants, and is used by tests. */
 const transportPolicy = query.has('relay') ? 'relay' : 'all';
 /** The causes that only the browser knows, and that it reports to the server's log. */
-const REPORTED = ['network', 'relay', 'login', 'bridge', 'media'];
+const REPORTED_CAUSES = ['network', 'relay', 'login', 'bridge', 'media'];
 /** The causes that another network might avoid. */
-const OF_NETWORK = ['network', 'login', 'media'];
+const NETWORK_CAUSES = ['network', 'login', 'media'];
 /** The causes that are corrected in the form, or after which a retry would be wrong. */
 const NO_RETRY = ['call', 'link', 'sign-in', 'name', 'removed', 'ended'];
 
 const own = new Devices();
 /** @type {JoinFormValues} */
-let typed = {id: callOf(location.pathname), secret: query.get('secret') ?? '', name: '', passcode: '', signIn: false, user: '', password: ''};
+let formValues = {id: callIdOf(location.pathname), secret: query.get('secret') ?? '', name: '', passcode: '', signIn: false, user: '', password: ''};
 /** @type {import('./call.js').Call | null} */
 let call = null;
 
@@ -31,7 +31,7 @@ let call = null;
 const loadCallModules = () => Promise.all([import('./admission.js'), import('./call.js'), import('./call-view.js')]);
 
 /** @param {string} path */
-function callOf(path) {
+function callIdOf(path) {
   try {
     return decodeURIComponent(path.split('/')[2] ?? '');
   } catch {
@@ -46,8 +46,8 @@ async function loadPolicy() {
 }
 
 function showForm() {
-  showJoinForm(page, own, policy, typed, (values) => {
-    typed = values;
+  showJoinForm(page, own, policy, formValues, (values) => {
+    formValues = values;
     join();
   });
 }
@@ -58,7 +58,7 @@ async function join() {
   const modules = await loadCallModules().catch(() => null);
   if (!modules) return showFailure('service', '');
   const [{admitGuest, admitUser, JoinError, post}, {Call}, {CallView}] = modules;
-  const {id, passcode, secret, name, user, password} = typed;
+  const {id, passcode, secret, name, user, password} = formValues;
   /** @type {Record<string, string>} */
   const credentials = secret ? {call: id, secret} : {call: id, passcode};
   let caseNumber = '';
@@ -74,22 +74,22 @@ async function join() {
     if (!(failure instanceof JoinError)) console.error(failure);
     const {reason, code} = failure instanceof JoinError ? failure : new JoinError('service');
     leave();
-    if (caseNumber && REPORTED.includes(reason)) post('/api/join/trouble', {case: caseNumber, cause: reason, ...(code ? {code: String(code)} : {})});
+    if (caseNumber && REPORTED_CAUSES.includes(reason)) post('/api/join/trouble', {case: caseNumber, cause: reason, ...(code ? {code: String(code)} : {})});
     const badLink = reason === 'call' && secret;
-    if (badLink) typed.secret = ''; // The form then asks for the call ID and the passcode.
+    if (badLink) formValues.secret = ''; // The form then asks for the call ID and the passcode.
     showFailure(badLink ? 'link' : reason, ['removed', 'ended'].includes(reason) ? '' : caseNumber);
   };
   try {
-    const {client, admission} = typed.signIn
+    const {client, admission} = formValues.signIn
       ? await admitUser(credentials, {user: user.includes('@') ? user : `${user}@${policy.domain}`, password, others: policy.others})
       : await admitGuest(credentials, (number) => { caseNumber = number; });
-    const entering = new Call(client, admission, {name, own, policy: transportPolicy});
-    call = entering;
-    entering.addEventListener('over', (event) => stop(/** @type {CustomEvent} */ (event).detail));
-    await entering.enter();
-    if (call !== entering) return;
+    const newCall = new Call(client, admission, {name, own, policy: transportPolicy});
+    call = newCall;
+    newCall.addEventListener('ended', (event) => stop(/** @type {CustomEvent} */ (event).detail));
+    await newCall.enter();
+    if (call !== newCall) return;
     const invitation = `${location.origin}/join/${encodeURIComponent(id)}${secret ? `?secret=${encodeURIComponent(secret)}` : ''}`;
-    view = new CallView(page, entering, {invitation, leave: () => {
+    view = new CallView(page, newCall, {invitation, leave: () => {
       leave();
       showForm();
     }});
@@ -103,11 +103,11 @@ async function join() {
  * @param {string} number the case number
  */
 function showFailure(cause, number) {
-  const why = hasText(`join.not.${cause}`) ? cause : 'service', retry = !NO_RETRY.includes(why);
-  const title = el('h1', {tabindex: '-1'}, t(`join.not.${why}`));
-  const checkLink = OF_NETWORK.includes(why) && relayCheckLink();
+  const reason = hasText(`join.not.${cause}`) ? cause : 'service', retry = !NO_RETRY.includes(reason);
+  const title = el('h1', {tabindex: '-1'}, t(`join.not.${reason}`));
+  const checkLink = NETWORK_CAUSES.includes(reason) && relayCheckLink();
   fill(page, el('header', {class: 'top'}, brand('/join')), el('main', {class: 'failed'},
-    el('div', {role: 'alert'}, title, el('p', {class: 'lead'}, t(`join.not.${why}.why`))),
+    el('div', {role: 'alert'}, title, el('p', {class: 'lead'}, t(`join.not.${reason}.why`))),
     el('div', {class: 'actions'}, retry && el('button', {class: 'button main', type: 'button', onclick: join}, t('join.again')),
       el('button', {class: retry ? 'button' : 'button main', type: 'button', onclick: showForm}, t('join.back')),
       checkLink),

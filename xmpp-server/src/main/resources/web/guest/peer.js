@@ -23,9 +23,9 @@ export class Peer extends EventTarget {
   stream = new MediaStream();
   /** @type {RTCPeerConnectionState} */
   state = 'new';
-  #work = Promise.resolve();
+  #queue = Promise.resolve();
   /** @type {RTCIceCandidateInit[]} */
-  #early = [];
+  #earlyCandidates = [];
   /** The timestamp of the last media packet, and when it was noticed. */
   #lastPacket = {last: 0, seen: 0};
   /** The time of the last ICE restart. */
@@ -50,7 +50,7 @@ export class Peer extends EventTarget {
     });
     this.connection.addEventListener('icecandidate', ({candidate: found}) => {
       // Jingle ICE-UDP has no TCP candidates, and browsers would not answer them.
-      if (found?.candidate && found.protocol === 'udp') this.#enqueue(() => { this.#ask('transport-info', candidate(found)).catch(() => undefined); });
+      if (found?.candidate && found.protocol === 'udp') this.#enqueue(() => { this.#request('transport-info', candidate(found)).catch(() => undefined); });
     });
     this.connection.addEventListener('connectionstatechange', () => this.#setState(this.connection.connectionState));
   }
@@ -60,7 +60,7 @@ export class Peer extends EventTarget {
     for (const kind of KINDS) this.connection.addTransceiver(this.context.track(kind) ?? kind, {direction: 'sendrecv'});
     this.#enqueue(async () => {
       await this.connection.setLocalDescription();
-      this.#ask('session-initiate', ...this.#description()).catch((why) => this.#failed(why));
+      this.#request('session-initiate', ...this.#description()).catch((error) => this.#failed(error));
     });
   }
 
@@ -78,7 +78,7 @@ export class Peer extends EventTarget {
           await each.sender.replaceTrack(this.context.track(each.receiver.track.kind));
         }
         await this.connection.setLocalDescription();
-        this.#ask('session-accept', ...this.#description()).catch((why) => this.#failed(why));
+        this.#request('session-accept', ...this.#description()).catch((error) => this.#failed(error));
       } else if (action === 'session-accept') {
         await this.connection.setRemoteDescription({type: 'answer', sdp: toSdp(jingle, false)});
       } else if (action === 'transport-replace') {
@@ -88,14 +88,14 @@ export class Peer extends EventTarget {
         await this.#refresh();
         await this.connection.setRemoteDescription({type: 'offer', sdp: this.#restartedSdp(jingle)});
         await this.connection.setLocalDescription();
-        this.#ask('transport-accept', ...this.#transports()).catch(() => undefined); // The peer retries.
+        this.#request('transport-accept', ...this.#transports()).catch(() => undefined); // The peer retries.
       } else if (action === 'transport-accept' && this.connection.signalingState === 'have-local-offer') {
         await this.connection.setRemoteDescription({type: 'answer', sdp: this.#restartedSdp(jingle)});
       }
-      this.#early.push(...candidates(jingle));
+      this.#earlyCandidates.push(...candidates(jingle));
       if (!this.connection.remoteDescription) return;
       // Ignore candidates that this browser does not support.
-      for (const each of this.#early.splice(0)) await this.connection.addIceCandidate(each).catch(() => undefined);
+      for (const each of this.#earlyCandidates.splice(0)) await this.connection.addIceCandidate(each).catch(() => undefined);
     });
   }
 
@@ -111,22 +111,22 @@ export class Peer extends EventTarget {
 
   /**
    * Divides the uplink among the participants.
-   * @param {number} people
-   * @param {number} smaller the factor by which to scale the video down
+   * @param {number} participantCount
+   * @param {number} scaleDown the factor by which to scale the video down
    */
-  async limit(people, smaller) {
+  async limit(participantCount, scaleDown) {
     const sender = this.connection.getSenders().find(({track}) => track?.kind === 'video');
-    const how = sender?.getParameters();
-    if (!sender || !how?.encodings?.length) return;
-    how.encodings[0].maxBitrate = Math.round(UPLINK_BITS_PER_SECOND / people);
-    how.encodings[0].scaleResolutionDownBy = smaller;
-    await sender.setParameters(how).catch(() => undefined); // The connection is closing.
+    const parameters = sender?.getParameters();
+    if (!sender || !parameters?.encodings?.length) return;
+    parameters.encodings[0].maxBitrate = Math.round(UPLINK_BITS_PER_SECOND / participantCount);
+    parameters.encodings[0].scaleResolutionDownBy = scaleDown;
+    await sender.setParameters(parameters).catch(() => undefined); // The connection is closing.
   }
 
   /** Returns the peer's audio level, from 0 to 1. */
   loudness() {
-    const heard = this.connection.getReceivers().find((each) => each.track.kind === 'audio');
-    return heard?.getSynchronizationSources()[0]?.audioLevel ?? 0;
+    const receiver = this.connection.getReceivers().find((each) => each.track.kind === 'audio');
+    return receiver?.getSynchronizationSources()[0]?.audioLevel ?? 0;
   }
 
   /** Restarts ICE if media has stalled, since a relay may have failed. */
@@ -157,8 +157,8 @@ export class Peer extends EventTarget {
   /** Repeats the offer until it is answered, because the call bridge may have lost its server too. */
   async #repeatOffer() {
     while (this.state !== 'closed' && this.connection.signalingState === 'have-local-offer') {
-      this.#ask('transport-replace', ...this.#transports()).catch(() => undefined);
-      await new Promise((done) => setTimeout(done, STALL_MILLIS));
+      this.#request('transport-replace', ...this.#transports()).catch(() => undefined);
+      await new Promise((resolve) => setTimeout(resolve, STALL_MILLIS));
     }
   }
 
@@ -182,10 +182,10 @@ export class Peer extends EventTarget {
     this.dispatchEvent(new Event('change'));
   }
 
-  /** @param {unknown} why */
-  #failed(why) {
+  /** @param {unknown} error */
+  #failed(error) {
     if (this.state === 'closed') return;
-    console.warn('the session with', this.jid, 'stopped:', why);
+    console.warn('the session with', this.jid, 'stopped:', error);
     this.#setState('failed');
   }
 
@@ -212,8 +212,8 @@ export class Peer extends EventTarget {
    * @param {string} action
    * @param {...Element} content
    */
-  #ask(action, ...content) {
-    return this.context.client.ask('set', this.jid, xml('jingle', JINGLE, {action, sid: this.sid}, ...content));
+  #request(action, ...content) {
+    return this.context.client.sendIq('set', this.jid, xml('jingle', JINGLE, {action, sid: this.sid}, ...content));
   }
 
   /**
@@ -221,8 +221,8 @@ export class Peer extends EventTarget {
    * @param {() => unknown} step
    */
   #enqueue(step) {
-    this.#work = this.#work.then(async () => {
+    this.#queue = this.#queue.then(async () => {
       if (this.state !== 'closed') await step();
-    }).catch((why) => this.#failed(why));
+    }).catch((error) => this.#failed(error));
   }
 }

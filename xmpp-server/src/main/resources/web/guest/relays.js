@@ -19,9 +19,9 @@ export function selectIceServers(answer) {
   /** @param {Element} service */
   const read = (service) => {
     /** @param {string} name */
-    const of = (name) => service.getAttribute(name) ?? '';
-    const host = of('host').includes(':') ? `[${of('host')}]` : of('host');
-    return {type: of('type'), transport: of('transport') || 'udp', host, port: of('port'), username: of('username'), credential: of('password')};
+    const attribute = (name) => service.getAttribute(name) ?? '';
+    const host = attribute('host').includes(':') ? `[${attribute('host')}]` : attribute('host');
+    return {type: attribute('type'), transport: attribute('transport') || 'udp', host, port: attribute('port'), username: attribute('username'), credential: attribute('password')};
   };
   const relays = [...answer.getElementsByTagNameNS(SERVICES, 'service')].map(read).filter(({type, username}) => type.startsWith('turn') && username);
   const [nearest, second] = relays.filter(({type, transport}) => type === 'turn' && transport === 'udp');
@@ -43,9 +43,9 @@ export function checkRelays(iceServers) {
   const connection = new RTCPeerConnection({iceServers, iceTransportPolicy: 'relay'});
   let refusal = 0;
   /** @type {Promise<Verdict | null>} */
-  const verdict = new Promise((done) => {
-    const none = () => done(refusal ? {cause: 'relay', code: refusal} : {cause: 'network', code: 0});
-    connection.addEventListener('icecandidate', ({candidate}) => (candidate?.candidate ? done(null) : candidate || none()));
+  const verdict = new Promise((resolve) => {
+    const none = () => resolve(refusal ? {cause: 'relay', code: refusal} : {cause: 'network', code: 0});
+    connection.addEventListener('icecandidate', ({candidate}) => (candidate?.candidate ? resolve(null) : candidate || none()));
     // 701 means no response; codes below 700 come from the relay.
     connection.addEventListener('icecandidateerror', ({errorCode}) => { if (errorCode < 700) refusal = errorCode; });
     setTimeout(none, TIMEOUT_MILLIS);

@@ -10,7 +10,7 @@ const MIN_PACKETS = 20;
  * @typedef {object} ServerConnectionEvents
  * @property {(candidate: string) => void} candidate a local candidate; never called before the current step has finished
  * @property {() => void} changed the connection state has changed
- * @property {(why: unknown) => void} failed
+ * @property {(error: unknown) => void} failed
  * @property {() => void} stalled nothing has arrived within the stall limit
  */
 
@@ -20,9 +20,9 @@ export class ServerConnection {
   #events;
   #stallMillis;
   #established = false;
-  #work = Promise.resolve();
+  #queue = Promise.resolve();
   /** The server's candidates that have arrived before its session description. @type {string[]} */
-  #early = [];
+  #earlyCandidates = [];
 
   /**
    * @param {RTCConfiguration} network
@@ -42,7 +42,7 @@ export class ServerConnection {
       this.#established ||= this.state === 'connected';
       events.changed();
     });
-    this.#watch().catch((why) => this.state !== 'closed' && events.failed(why));
+    this.#watch().catch((error) => this.state !== 'closed' && events.failed(error));
   }
 
   /** @returns {RTCPeerConnectionState} */
@@ -55,10 +55,10 @@ export class ServerConnection {
    * @param {() => unknown} step
    */
   enqueue(step) {
-    this.#work = this.#work.then(async () => {
+    this.#queue = this.#queue.then(async () => {
       if (this.state !== 'closed') await step();
-    }).catch((why) => {
-      if (this.state !== 'closed') this.#events.failed(why);
+    }).catch((error) => {
+      if (this.state !== 'closed') this.#events.failed(error);
     });
   }
 
@@ -68,12 +68,12 @@ export class ServerConnection {
    */
   async setRemote(type, sdp) {
     await this.peer.setRemoteDescription({type, sdp: `${sdp.trim().split(/\r?\n/).join('\r\n')}\r\n`});
-    for (const candidate of this.#early.splice(0)) this.addCandidate(candidate);
+    for (const candidate of this.#earlyCandidates.splice(0)) this.addCandidate(candidate);
   }
 
   /** @param {string} candidate */
   addCandidate(candidate) {
-    if (!this.peer.remoteDescription) this.#early.push(candidate);
+    if (!this.peer.remoteDescription) this.#earlyCandidates.push(candidate);
     else this.peer.addIceCandidate({candidate, sdpMLineIndex: 0}).catch(() => undefined); // Another candidate may work.
   }
 
@@ -82,7 +82,7 @@ export class ServerConnection {
     const start = performance.now();
     let bytes = 0, silentMillis = 0;
     for (;;) {
-      await new Promise((done) => setTimeout(done, WATCH_MILLIS));
+      await new Promise((resolve) => setTimeout(resolve, WATCH_MILLIS));
       if (this.state === 'closed') return;
       if (!this.#established && performance.now() - start > CONNECT_LIMIT_MILLIS) throw new Error('no network path');
       const now = await this.#statistics();

@@ -11,7 +11,7 @@ const ATTEMPT_DELAY_MILLIS = 250;
  * @returns {Promise<{socket: WebSocket, host: string}>}
  */
 export function openFirst(hosts, timeoutMillis) {
-  return new Promise((done, failed) => {
+  return new Promise((resolve, reject) => {
     const settled = new AbortController(), {signal} = settled;
     /** @type {WebSocket[]} */
     const sockets = [];
@@ -23,8 +23,8 @@ export function openFirst(hosts, timeoutMillis) {
       clearTimeout(delay);
       clearTimeout(timeout);
       for (const other of sockets) if (other !== socket) other.close();
-      if (socket) done({socket, host: hosts[sockets.indexOf(socket)]});
-      else failed(new Error('closed'));
+      if (socket) resolve({socket, host: hosts[sockets.indexOf(socket)]});
+      else reject(new Error('closed'));
     };
     const timeout = setTimeout(() => finish(null), timeoutMillis);
 

@@ -55,7 +55,7 @@ export class SpeakerTracker {
   /** @type {string | null} */
   speaker = null;
   /** For how long each participant has recently been the loudest. It decays, which bridges the pauses between words. @type {Map<string, number>} */
-  #leads = new Map();
+  #loudestMillis = new Map();
 
   /**
    * Returns whether the active speaker has changed.
@@ -63,17 +63,17 @@ export class SpeakerTracker {
    * @param {number} millis the time since the previous sample
    */
   sample(loudest, millis) {
-    for (const [participant, lead] of this.#leads) {
+    for (const [participant, lead] of this.#loudestMillis) {
       if (participant === loudest) continue;
-      if (lead <= millis / 4) this.#leads.delete(participant);
-      else this.#leads.set(participant, lead - millis / 4);
+      if (lead <= millis / 4) this.#loudestMillis.delete(participant);
+      else this.#loudestMillis.set(participant, lead - millis / 4);
     }
     if (loudest === null || loudest === this.speaker) return false;
-    const lead = (this.#leads.get(loudest) ?? 0) + millis;
-    this.#leads.set(loudest, lead);
+    const lead = (this.#loudestMillis.get(loudest) ?? 0) + millis;
+    this.#loudestMillis.set(loudest, lead);
     if (lead < TAKE_OVER_MILLIS) return false;
     this.speaker = loudest;
-    this.#leads.clear();
+    this.#loudestMillis.clear();
     return true;
   }
 }

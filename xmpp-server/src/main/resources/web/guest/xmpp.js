@@ -15,10 +15,10 @@ export const TIMEOUT_MILLIS = 20_000;
  * @param {...(Element | string)} content
  */
 export function xml(name, namespace, attributes = {}, ...content) {
-  const made = document.implementation.createDocument(namespace, name).documentElement;
-  for (const [key, value] of Object.entries(attributes)) if (value !== null && value !== undefined) made.setAttribute(key, String(value));
-  made.append(...content);
-  return made;
+  const element = document.implementation.createDocument(namespace, name).documentElement;
+  for (const [key, value] of Object.entries(attributes)) if (value !== null && value !== undefined) element.setAttribute(key, String(value));
+  element.append(...content);
+  return element;
 }
 
 /** An error response from the peer. */
@@ -33,32 +33,32 @@ export class XmppError extends Error {
 /**
  * Adds a timeout to a promise.
  * @template T
- * @param {Promise<T>} what
+ * @param {Promise<T>} promise
  * @returns {Promise<T>}
  */
-export function withTimeout(what) {
-  return new Promise((done, failed) => {
-    const late = setTimeout(() => failed(new Error('no answer')), TIMEOUT_MILLIS);
-    what.then(done, failed).finally(() => clearTimeout(late));
+export function withTimeout(promise) {
+  return new Promise((resolve, reject) => {
+    const timer = setTimeout(() => reject(new Error('no answer')), TIMEOUT_MILLIS);
+    promise.then(resolve, reject).finally(() => clearTimeout(timer));
   });
 }
 
 export class Stream {
-  /** The callbacks for the next element that is not a stanza. @type {{done: (answer: Element) => void, failed: (why: Error) => void} | null} */
+  /** The callbacks for the next element that is not a stanza. @type {{resolve: (answer: Element) => void, reject: (error: Error) => void} | null} */
   #next = null;
   /** When data was last received, in milliseconds. */
-  heard = performance.now();
+  lastReceivedAt = performance.now();
 
   /**
    * @param {WebSocket} socket an open socket
-   * @param {(stanza: Element) => void} take
+   * @param {(stanza: Element) => void} onElement
    * @param {() => void} ended called once when the connection is lost
    */
-  constructor(socket, take, ended) {
-    this.take = take;
+  constructor(socket, onElement, ended) {
+    this.onElement = onElement;
     this.ended = ended;
     this.socket = socket;
-    this.socket.addEventListener('message', (event) => this.#came(String(event.data)));
+    this.socket.addEventListener('message', (event) => this.#receive(String(event.data)));
     this.socket.addEventListener('close', () => this.drop());
   }
 
@@ -87,7 +87,7 @@ export class Stream {
    */
   exchange(element) {
     /** @type {Promise<Element>} */
-    const answer = new Promise((done, failed) => { this.#next = {done, failed}; });
+    const answer = new Promise((resolve, reject) => { this.#next = {resolve, reject}; });
     this.send(element);
     return withTimeout(answer);
   }
@@ -104,28 +104,28 @@ export class Stream {
     this.socket.close();
   }
 
-  /** Abandons the connection immediately, because a dead socket can take minutes to report its closure. */
+  /** Abandons the connection immediately, because a dead socket can onElement minutes to report its closure. */
   drop() {
     const {ended} = this;
     this.ended = () => undefined;
     this.socket.close();
-    this.#next?.failed(new Error('closed'));
+    this.#next?.reject(new Error('closed'));
     ended();
   }
 
   /** @param {string} text */
-  #came(text) {
-    this.heard = performance.now();
+  #receive(text) {
+    this.lastReceivedAt = performance.now();
     // Parse into a separate document, which is never rendered.
     const element = new DOMParser().parseFromString(text, 'text/xml').documentElement;
-    if (element.namespaceURI === CLIENT) return this.take(element);
+    if (element.namespaceURI === CLIENT) return this.onElement(element);
     if (element.namespaceURI === FRAMING) {
       if (element.localName === 'close') this.drop();
       return;
     }
     const next = this.#next;
-    if (!next) return this.take(element);
+    if (!next) return this.onElement(element);
     this.#next = null;
-    next.done(element);
+    next.resolve(element);
   }
 }

@@ -91,12 +91,12 @@ export const english = (text) => el('bdi', {lang: 'en', dir: 'ltr'}, text);
  */
 export function table(label, columns, rows) {
   /** @param {number} i */
-  const look = (i) => [columns[i]?.number && 'num', columns[i]?.lesser && 'lesser'].filter(Boolean).join(' ') || null;
+  const cellClass = (i) => [columns[i]?.number && 'num', columns[i]?.lesser && 'lesser'].filter(Boolean).join(' ') || null;
   return el('div', {class: 'scroll', tabindex: '0', role: 'region', 'aria-label': label},
     el('table', {class: 'table'},
-      el('thead', {}, el('tr', {}, ...columns.map((column, i) => el('th', {scope: 'col', class: look(i)}, column.name)))),
+      el('thead', {}, el('tr', {}, ...columns.map((column, i) => el('th', {scope: 'col', class: cellClass(i)}, column.name)))),
       el('tbody', {}, ...rows.map((row) =>
-        el('tr', {}, ...row.map((cell, i) => (i ? el('td', {class: look(i)}, cell) : el('th', {scope: 'row'}, cell))))))));
+        el('tr', {}, ...row.map((cell, i) => (i ? el('td', {class: cellClass(i)}, cell) : el('th', {scope: 'row'}, cell))))))));
 }
 
 /**

@@ -9,40 +9,40 @@ const SVG = 'http://www.w3.org/2000/svg';
  * Creates an HTML element.
  * @template {keyof HTMLElementTagNameMap} T
  * @param {T} tag
- * @param {Attributes} [given] attributes, and listeners by names such as `onclick`; false and null are omitted
+ * @param {Attributes} [attributes] attributes, and listeners by names such as `onclick`; false and null are omitted
  * @param {...Part} parts
  * @returns {HTMLElementTagNameMap[T]}
  */
-export function el(tag, given = {}, ...parts) {
-  const made = document.createElement(tag);
-  populate(made, given, parts);
-  return made;
+export function el(tag, attributes = {}, ...parts) {
+  const node = document.createElement(tag);
+  populate(node, attributes, parts);
+  return node;
 }
 
 /**
  * Creates an SVG element.
  * @param {string} tag
- * @param {Attributes} [given]
+ * @param {Attributes} [attributes]
  * @param {...Part} parts
  */
-export function svg(tag, given = {}, ...parts) {
-  const made = document.createElementNS(SVG, tag);
-  populate(made, given, parts);
-  return made;
+export function svg(tag, attributes = {}, ...parts) {
+  const node = document.createElementNS(SVG, tag);
+  populate(node, attributes, parts);
+  return node;
 }
 
 /**
- * @param {Element} made
- * @param {Attributes} given
+ * @param {Element} node
+ * @param {Attributes} attributes
  * @param {Part[]} parts
  */
-function populate(made, given, parts) {
-  for (const [name, value] of Object.entries(given)) {
-    if (typeof value === 'function') made.addEventListener(name.slice(2), value);
-    else if (value === true) made.setAttribute(name, '');
-    else if (value !== false && value !== null && value !== undefined) made.setAttribute(name, String(value));
+function populate(node, attributes, parts) {
+  for (const [name, value] of Object.entries(attributes)) {
+    if (typeof value === 'function') node.addEventListener(name.slice(2), value);
+    else if (value === true) node.setAttribute(name, '');
+    else if (value !== false && value !== null && value !== undefined) node.setAttribute(name, String(value));
   }
-  made.append(...present(parts));
+  node.append(...present(parts));
 }
 
 /** @param {Part[]} parts */

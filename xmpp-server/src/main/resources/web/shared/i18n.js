@@ -9,10 +9,10 @@ let language = 'en';
 
 /**
  * Returns the user's most preferred supported language.
- * @param {readonly string[]} wanted the browser's language tags: `fr-CA`, `zh-TW`
+ * @param {readonly string[]} preferred the browser's language tags: `fr-CA`, `zh-TW`
  */
-export function pickLanguage(wanted) {
-  for (const each of wanted) {
+export function pickLanguage(preferred) {
+  for (const each of preferred) {
     const found = LANGUAGES.find((known) => known.split('-')[0] === each.toLowerCase().split('-')[0]);
     if (found) return found;
   }
@@ -25,30 +25,30 @@ export function pickLanguage(wanted) {
  */
 export async function loadTexts(directory) {
   language = pickLanguage(navigator.languages);
-  const [english, own] = await Promise.all([load(directory, 'en'), language === 'en' ? {} : load(directory, language)]);
-  texts = {...texts, ...english, ...own};
+  const [english, translated] = await Promise.all([load(directory, 'en'), language === 'en' ? {} : load(directory, language)]);
+  texts = {...texts, ...english, ...translated};
   document.documentElement.lang = language;
   document.documentElement.dir = RIGHT_TO_LEFT.includes(language) ? 'rtl' : 'ltr';
 }
 
 /**
  * @param {string} directory
- * @param {string} which
+ * @param {string} languageTag
  * @returns {Promise<Record<string, string>>}
  */
-async function load(directory, which) {
-  const answer = await fetch(`${directory}/texts/${which}.json`);
-  return answer.ok ? answer.json() : {};
+async function load(directory, languageTag) {
+  const response = await fetch(`${directory}/texts/${languageTag}.json`);
+  return response.ok ? response.json() : {};
 }
 
 /**
  * Returns the text for a key, with its placeholders filled in.
  * @param {string} key
- * @param {Record<string, string | number>} [places]
+ * @param {Record<string, string | number>} [values]
  */
-export function t(key, places = {}) {
+export function t(key, values = {}) {
   const text = texts[key] ?? key;
-  return text.replace(/\{(\w+)\}/g, (all, name) => (name in places ? isolate(String(places[name])) : all));
+  return text.replace(/\{(\w+)\}/g, (placeholder, name) => (name in values ? isolate(String(values[name])) : placeholder));
 }
 
 /**
@@ -59,18 +59,18 @@ export const hasText = (key) => key in texts;
 
 /**
  * Isolates the direction of a value inside a right-to-left sentence (U+2068, U+2069).
- * @param {string} word
+ * @param {string} value
  */
-const isolate = (word) => (document.documentElement.dir === 'rtl' ? `\u2068${word}\u2069` : word);
+const isolate = (value) => (document.documentElement.dir === 'rtl' ? `\u2068${value}\u2069` : value);
 
 /** Arabic uses Latin digits, to match addresses and commands. */
 const locale = () => (language === 'ar' ? 'ar-u-nu-latn' : language);
 
 /**
  * @param {number} value
- * @param {Intl.NumberFormatOptions} [how]
+ * @param {Intl.NumberFormatOptions} [options]
  */
-export const formatNumber = (value, how) => new Intl.NumberFormat(locale(), how).format(value);
+export const formatNumber = (value, options) => new Intl.NumberFormat(locale(), options).format(value);
 
 /**
  * Formats a timestamp, omitting the date if it is today.

@@ -27,12 +27,12 @@ record CallTimeline(CallRecord record) {
     Picture draw(List<Kill> kills) {
         List<Picture.Shape> shapes = new ArrayList<>();
         shapes.add(new Picture.Bar(LEFT, 12, 3, 12, RESUMED));
-        shapes.add(words(LEFT + 8, 22, "the session resumes on another node"));
+        shapes.add(label(LEFT + 8, 22, "the session resumes on another node"));
         shapes.add(new Picture.Bar(LEFT + 280, 12, 3, 12, RELAY));
-        shapes.add(words(LEFT + 288, 22, "another relay is taken"));
+        shapes.add(label(LEFT + 288, 22, "another relay is taken"));
         int top = TOP;
         for (Kill kill : kills) {
-            shapes.add(words(x(0) + 8, top + 14, "kill -9 " + kill.node()));
+            shapes.add(label(x(0) + 8, top + 14, "kill -9 " + kill.node()));
             shapes.add(new Picture.Stroke(x(0), top + 4, PART - 12));
             int lane = top + 18;
             for (String guest : record.guests()) {
@@ -42,7 +42,7 @@ record CallTimeline(CallRecord record) {
             top += PART;
         }
         for (int at = -BEFORE_MILLIS; at <= AFTER_MILLIS; at += 1000) {
-            shapes.add(words(x(at) - 8, top + 12, at + (at == AFTER_MILLIS ? " ms" : "")));
+            shapes.add(label(x(at) - 8, top + 12, at + (at == AFTER_MILLIS ? " ms" : "")));
         }
         return new Picture(
                 "Sound and picture of two guests in a call while nodes are killed",
@@ -53,7 +53,7 @@ record CallTimeline(CallRecord record) {
 
     private void lane(List<Picture.Shape> shapes, Kill kill, String guest, int top) {
         int bottom = top + LANE;
-        shapes.add(words(12, bottom - 4, guest));
+        shapes.add(label(12, bottom - 4, guest));
         List<MediaSample> samples = record.samples(kill, guest);
         long[] sorted = samples.stream()
                 .mapToLong(MediaSample::bytes)
@@ -78,8 +78,8 @@ record CallTimeline(CallRecord record) {
         }
     }
 
-    private static Picture.Text words(int x, int baseline, String words) {
-        return new Picture.Text(x, baseline, SIZE, false, false, words);
+    private static Picture.Text label(int x, int baseline, String text) {
+        return new Picture.Text(x, baseline, SIZE, false, false, text);
     }
 
     private static int x(long millis) {

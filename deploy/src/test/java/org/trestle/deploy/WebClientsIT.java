@@ -66,11 +66,11 @@ final class WebClientsIT {
         }
     }
 
-    private static String callPage(String what, String... arguments) throws IOException {
+    private static String callPage(String method, String... arguments) throws IOException {
         return browser.call(
-                "const given = [...arguments], done = given.pop(), what = given.shift();"
-                        + "told[what](...given).then(done, (error) => done(`FAILED ${error}`));",
-                join(what, arguments));
+                "const args = [...arguments], done = args.pop(), method = args.shift();"
+                        + "testClient[method](...args).then(done, (error) => done(`FAILED ${error}`));",
+                join(method, arguments));
     }
 
     private static String[] join(String first, String... others) {
@@ -111,20 +111,20 @@ final class WebClientsIT {
         String alice = "alice@" + TestCluster.DOMAIN + "/page";
         try (TestClient bob = TestClient.login(node, "bob", PASSWORD, "desk")) {
             browser.open(pages.address("clients.html"));
-            assertEquals("new " + alice, callPage("come", client, service, "alice", PASSWORD));
-            assertEquals("said", callPage("say", bob.jid(), "<b>Grüße</b>"));
+            assertEquals("new " + alice, callPage("logIn", client, service, "alice", PASSWORD));
+            assertEquals("sent", callPage("send", bob.jid(), "<b>Grüße</b>"));
             bob.awaitBody("<b>Grüße</b>");
             bob.message(alice, "and to you");
-            assertEquals("heard", callPage("hear", "and to you"));
+            assertEquals("received", callPage("awaitMessage", "and to you"));
 
             leaveThePage();
             bob.message(alice, "while you were away");
             browser.open(pages.address("clients.html"));
-            assertEquals("resumed " + alice, callPage("come", client, service, "alice", PASSWORD));
-            assertEquals("heard", callPage("hear", "while you were away"));
-            assertEquals("said", callPage("say", bob.jid(), "I am back"));
+            assertEquals("resumed " + alice, callPage("logIn", client, service, "alice", PASSWORD));
+            assertEquals("received", callPage("awaitMessage", "while you were away"));
+            assertEquals("sent", callPage("send", bob.jid(), "I am back"));
             bob.awaitBody("I am back");
-            assertEquals("gone", callPage("leave"));
+            assertEquals("logged out", callPage("logOut"));
         }
     }
 }

@@ -36,20 +36,20 @@ export async function showCommands(page) {
  * Shows a command's form, prefilled from the URL. A read-only command without required arguments runs immediately.
  * @param {HTMLElement} page
  * @param {string} words
- * @param {URLSearchParams} given
+ * @param {URLSearchParams} entered
  */
-export async function showCommand(page, words, given) {
+export async function showCommand(page, words, entered) {
   const all = await commandDefinitions();
   const definition = all.find((each) => each.words === words);
   if (!definition) return showCommands(page);
   document.title = `${words} · Trestle`;
-  const inputs = parametersOf(definition).map((parameter) => input(parameter, given.get(fieldOf(parameter)) ?? ''));
+  const inputs = parametersOf(definition).map((parameter) => input(parameter, entered.get(fieldOf(parameter)) ?? ''));
   const answer = el('div', {class: 'answer', 'aria-live': 'polite'});
   const line = el('div');
-  const go = el('button', {class: `button ${definition.right === 'look' ? '' : 'main'}`}, t(definition.right === 'look' ? 'show' : 'run'));
+  const submitButton = el('button', {class: `button ${definition.right === 'look' ? '' : 'main'}`}, t(definition.right === 'look' ? 'show' : 'run'));
 
   async function run() {
-    go.disabled = true;
+    submitButton.disabled = true;
     answer.setAttribute('aria-busy', 'true');
     try {
       const fields = await values(inputs);
@@ -58,11 +58,11 @@ export async function showCommand(page, words, given) {
         const result = await (definition.right === 'look' && !holdsFile(fields) ? query(words, fields) : execute(words, fields));
         fill(answer, ...notesOf(result).map((note) => el('p', {class: 'notice care'}, english(note))), renderResult(result));
       }
-    } catch (refused) {
+    } catch (error) {
       fill(answer, el('div', {class: 'notice stop', role: 'alert'},
-        el('h2', {class: 'sign'}, t('not-done')), el('p', {}, english(/** @type {Error} */ (refused).message))));
+        el('h2', {class: 'sign'}, t('command-failed')), el('p', {}, english(/** @type {Error} */ (error).message))));
     } finally {
-      go.disabled = false;
+      submitButton.disabled = false;
       answer.removeAttribute('aria-busy');
     }
   }
@@ -73,9 +73,9 @@ export async function showCommand(page, words, given) {
     el('p', {class: 'small'}, el('a', {href: '#/commands'}, t('commands.all'))),
     el('h1', {tabindex: '-1', dir: 'ltr'}, words), el('p', {class: 'lead'}, english(definition.summary)),
     el('form', {class: 'form', onsubmit: (/** @type {Event} */ event) => { event.preventDefault(); run(); }},
-      ...inputs.map((each) => each.field), el('div', {class: 'actions'}, go)),
+      ...inputs.map((each) => each.field), el('div', {class: 'actions'}, submitButton)),
     answer, line,
-    near.length ? el('nav', {class: 'near', 'aria-label': t('commands.near')},
+    near.length ? el('nav', {class: 'near', 'aria-label': t('commands.related')},
       ...near.map((each) => el('a', {class: 'button little', href: address(each), title: each.summary}, each.words.slice(group.length + 1)))) : null));
   if (definition.right === 'look' && definition.arguments.every((each) => !each.required)) await run();
 }
@@ -91,8 +91,8 @@ async function values(inputs) {
   /** @type {Record<string, unknown>} */
   const fields = {};
   for (const {parameter, value} of inputs) {
-    const given = await value();
-    if (given !== '' && given !== false && !(Array.isArray(given) && !given.length)) fields[fieldOf(parameter)] = given;
+    const entered = await value();
+    if (entered !== '' && entered !== false && !(Array.isArray(entered) && !entered.length)) fields[fieldOf(parameter)] = entered;
   }
   return fields;
 }
@@ -120,12 +120,12 @@ function input(parameter, start) {
   }
   if (type === 'file' && !isSecretFile(parameter)) {
     const own = el('input', {id, type: 'file'});
-    const there = el('input', {type: 'text', 'aria-label': t('file.there'), placeholder: t('file.there'), value: start, autocomplete: 'off'});
-    return {parameter, field: field(label, own, there), value: async () => (own.files?.[0] ? fileContent(own.files[0]) : there.value.trim())};
+    const nodeFileInput = el('input', {type: 'text', 'aria-label': t('file.on-node'), placeholder: t('file.on-node'), value: start, autocomplete: 'off'});
+    return {parameter, field: field(label, own, nodeFileInput), value: async () => (own.files?.[0] ? fileContent(own.files[0]) : nodeFileInput.value.trim())};
   }
   if (parameter.repeated) {
     const lines = el('textarea', {id, required, rows: 3, 'aria-describedby': `${id}-hint`}, start);
-    return {parameter, field: field(label, lines, el('span', {class: 'hint', id: `${id}-hint`}, t('one-a-line'))),
+    return {parameter, field: field(label, lines, el('span', {class: 'hint', id: `${id}-hint`}, t('one-per-line'))),
       value: async () => lines.value.split('\n').map((line) => line.trim()).filter(Boolean)};
   }
   const secret = type === 'secret' || isSecretFile(parameter);

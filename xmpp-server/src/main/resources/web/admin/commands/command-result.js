@@ -8,22 +8,22 @@ import {displayName} from './definitions.js';
 
 const SECRETS = ['secret', 'token', 'password', 'command'];
 const TIME = /^\d{4}-\d\d-\d\dT[\d:.]+Z$/;
-const MOST = 1000;
+const MAX_ROWS = 1000;
 
 /**
  * `lastHeardMillis` → `last heard millis`.
  * @param {string} name
  */
-const words = (name) => name.replace(/([a-z])([A-Z])/g, '$1 $2').toLowerCase();
+const toLabel = (name) => name.replace(/([a-z])([A-Z])/g, '$1 $2').toLowerCase();
 
-/** @param {any} answer */
-export function renderResult(answer) {
-  if (answer.success === true && Array.isArray(answer.messages)) {
+/** @param {any} result */
+export function renderResult(result) {
+  if (result.success === true && Array.isArray(result.messages)) {
     return el('div', {class: 'notice well', role: 'status'},
-      ...answer.messages.map((/** @type {string} */ line) => el('p', {class: 'sign'}, english(line))),
-      String(answer.file).startsWith('data:') ? el('p', {}, el('a', {class: 'button', href: answer.file, download: displayName(answer.file)}, displayName(answer.file))) : null);
+      ...result.messages.map((/** @type {string} */ line) => el('p', {class: 'sign'}, english(line))),
+      String(result.file).startsWith('data:') ? el('p', {}, el('a', {class: 'button', href: result.file, download: displayName(result.file)}, displayName(result.file))) : null);
   }
-  return el('div', {class: 'result', dir: 'ltr', lang: 'en'}, whole(answer));
+  return el('div', {class: 'result', dir: 'ltr', lang: 'en'}, renderObject(result));
 }
 
 /**
@@ -31,13 +31,13 @@ export function renderResult(answer) {
  * @param {Record<string, any>} value
  * @returns {HTMLElement}
  */
-function whole(value) {
+function renderObject(value) {
   const fields = Object.entries(value);
   const plain = fields.filter(([, each]) => typeof each !== 'object' || each === null || isShort(each));
   const others = fields.filter((field) => !plain.includes(field));
   return el('div', {class: 'whole'},
-    plain.length ? el('dl', {class: 'facts'}, ...plain.map(([name, each]) => el('div', {}, el('dt', {}, words(name)), el('dd', {}, cell(name, each))))) : null,
-    ...others.map(([name, each]) => el('section', {}, fields.length > 1 && el('h3', {}, words(name)), Array.isArray(each) ? rows(name, each) : map(name, each))));
+    plain.length ? el('dl', {class: 'facts'}, ...plain.map(([name, each]) => el('div', {}, el('dt', {}, toLabel(name)), el('dd', {}, cell(name, each))))) : null,
+    ...others.map(([name, each]) => el('section', {}, fields.length > 1 && el('h3', {}, toLabel(name)), Array.isArray(each) ? rows(name, each) : map(name, each))));
 }
 
 /** @param {unknown} value */
@@ -48,10 +48,10 @@ const isShort = (value) => Array.isArray(value) && value.length > 0 && value.eve
  * @param {any[]} all
  */
 function rows(name, all) {
-  if (!all.length) return el('p', {class: 'soft'}, t('nothing'));
+  if (!all.length) return el('p', {class: 'soft'}, t('no-entries'));
   const names = [...new Set(all.flatMap((each) => Object.keys(each)))];
-  return table(words(name), names.map((each) => ({name: words(each)})),
-    all.slice(0, MOST).map((one) => names.map((each) => cell(each, one[each]))));
+  return table(toLabel(name), names.map((each) => ({name: toLabel(each)})),
+    all.slice(0, MAX_ROWS).map((row) => names.map((each) => cell(each, row[each]))));
 }
 
 /**
@@ -62,8 +62,8 @@ function rows(name, all) {
 function map(name, value) {
   const all = Object.entries(value);
   return all.some(([, each]) => typeof each === 'object')
-    ? rows(name, all.map(([key, each]) => ({[words(name)]: key, ...each})))
-    : table(words(name), [{name: words(name)}, {name: ''}], all.map(([key, each]) => [key, cell(key, each)]));
+    ? rows(name, all.map(([key, each]) => ({[toLabel(name)]: key, ...each})))
+    : table(toLabel(name), [{name: toLabel(name)}, {name: ''}], all.map(([key, each]) => [key, cell(key, each)]));
 }
 
 /**
@@ -77,6 +77,6 @@ function cell(name, value) {
   if (typeof value === 'string' && SECRETS.includes(name)) return commandLine(value);
   if (typeof value === 'string' && TIME.test(value)) return el('time', {datetime: value, title: value}, formatTime(value));
   if (Array.isArray(value)) return value.every((each) => typeof each !== 'object') ? value.join(', ') || '–' : rows(name, value);
-  if (typeof value === 'object') return whole(value);
+  if (typeof value === 'object') return renderObject(value);
   return el('bdi', {}, String(value));
 }

@@ -25,17 +25,17 @@ async function targetName(definition, fields) {
  */
 export async function confirmCommand(definition, fields) {
   const name = await targetName(definition, fields);
-  const go = el('button', {class: 'button danger', value: 'go', disabled: true}, t('sure.go', {command: definition.words}));
+  const confirmButton = el('button', {class: 'button danger', value: 'go', disabled: true}, t('confirm.run', {command: definition.words}));
   const input = el('input', {id: 'sure', autocomplete: 'off', autocapitalize: 'none', spellcheck: 'false', autofocus: true,
-    oninput: () => { go.disabled = input.value.trim() !== name; }});
-  const lost = `gone.${definition.words}`;
+    oninput: () => { confirmButton.disabled = input.value.trim() !== name; }});
+  const effectKey = `effect.${definition.words}`;
   const dialog = el('dialog', {class: 'dialog', 'aria-labelledby': 'sure-title'},
     el('form', {method: 'dialog'},
-      el('h2', {id: 'sure-title'}, t('sure', {command: definition.words, name})),
-      el('p', {}, hasText(lost) ? t(lost, {name}) : english(definition.summary)),
-      el('div', {class: 'field'}, el('label', {for: 'sure'}, t('sure.type', {name})), input),
+      el('h2', {id: 'sure-title'}, t('confirm', {command: definition.words, name})),
+      el('p', {}, hasText(effectKey) ? t(effectKey, {name}) : english(definition.summary)),
+      el('div', {class: 'field'}, el('label', {for: 'sure'}, t('confirm.type', {name})), input),
       el('div', {}, el('p', {class: 'small soft'}, t('on-console')), commandLine(toCommandLine(definition, fields))),
-      el('div', {class: 'actions'}, go, el('button', {class: 'button', value: '', formnovalidate: true}, t('sure.no')))));
+      el('div', {class: 'actions'}, confirmButton, el('button', {class: 'button', value: '', formnovalidate: true}, t('confirm.cancel')))));
   // Enter activates the first button, which is disabled until the name matches.
   document.body.append(dialog);
   dialog.showModal();

@@ -15,18 +15,18 @@ const refusal = (data, jid) => data.refusals.find((each) => each.username?.repla
 
 /** @param {DashboardData} data */
 export function bridges(data) {
-  const places = data.load?.callbridges ?? [];
-  if (!places.length) {
+  const placements = data.load?.callbridges ?? [];
+  if (!placements.length) {
     return [emptyState(t('bridges.none'), el('span', {}, t('bridges.none.why')), commandLine('trestle bridge init'))];
   }
-  const rows = places.map(({jid, nodes}) => {
-    const why = nodes.length ? undefined : refusal(data, jid);
+  const rows = placements.map(({jid, nodes}) => {
+    const lastRefusal = nodes.length ? undefined : refusal(data, jid);
     return [el('bdi', {class: 'mono'}, jid), nodes[0] ?? '–',
-      nodes.length && !isServing(data) ? statusBadge('stop', t('bridge.cut')) : nodes.length ? statusBadge('well', t('bridge.connected'))
-        : why ? el('span', {}, statusBadge('stop', t('bridge.refused')), ' ', english(why.detail)) : statusBadge('rest', t('bridge.away')),
+      nodes.length && !isServing(data) ? statusBadge('stop', t('bridge.disconnected')) : nodes.length ? statusBadge('well', t('bridge.connected'))
+        : lastRefusal ? el('span', {}, statusBadge('stop', t('bridge.refused')), ' ', english(lastRefusal.detail)) : statusBadge('rest', t('bridge.not-connected')),
       nodes.slice(1).join(', ') || '–'];
   });
-  return [table(t('bridges'), [{name: t('name')}, {name: t('on')}, {name: t('state')}, {name: t('stands-by'), lesser: true}], rows)];
+  return [table(t('bridges'), [{name: t('name')}, {name: t('on')}, {name: t('state')}, {name: t('standby-nodes'), lesser: true}], rows)];
 }
 
 /** @param {import('../api-types.js').NodeLoad} node */
@@ -37,7 +37,7 @@ const optionalNumber = (value) => (value === undefined ? '–' : formatNumber(va
 
 /** @param {DashboardData} data */
 export const sessions = (data) => [
-  table(t('sessions'), [{name: t('node')}, {name: t('people'), number: true}, {name: t('guests'), number: true}],
+  table(t('sessions'), [{name: t('node')}, {name: t('user-count'), number: true}, {name: t('guests'), number: true}],
     (data.load?.nodes ?? []).map((node) => [el('span', {}, node.node, ' ', age(node)),
       optionalNumber(node.people === undefined ? undefined : node.people - (node.guests ?? 0)), optionalNumber(node.guests)])),
   el('form', {class: 'find field', action: '#/sessions', onsubmit: find},

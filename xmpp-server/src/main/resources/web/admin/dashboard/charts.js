@@ -137,7 +137,7 @@ function chart(key, name, values, {start, end, times, events}) {
     select(index) {
       const shown = index < 0 ? values.length - 1 : index;
       fill(reading, short(values[shown]));
-      fill(caption, index < 0 ? t('rate.most', {most: short(peak)}) : formatTime(times[index]));
+      fill(caption, index < 0 ? t('rate.peak', {most: short(peak)}) : formatTime(times[index]));
       cursor.setAttribute('d', index < 0 ? '' : vertical(times[index]));
       plot.setAttribute('aria-valuenow', String(shown));
       plot.setAttribute('aria-valuetext', `${formatTime(times[shown])}: ${short(values[shown])}`);

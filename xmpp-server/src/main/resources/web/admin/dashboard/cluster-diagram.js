@@ -5,7 +5,7 @@ import {t} from '../../shared/i18n.js';
 /**
  * @typedef {object} Leg a node
  * @property {string} name
- * @property {'leader' | 'follower' | 'draining' | 'lost' | 'alone' | 'joining'} is
+ * @property {'leader' | 'follower' | 'draining' | 'lost' | 'alone' | 'joining'} role
  * @property {string} address
  *
  * @typedef {object} Wagon a call bridge on the deck
@@ -15,46 +15,46 @@ import {t} from '../../shared/i18n.js';
  * @typedef {{legs: Leg[], wagons: Wagon[], open: boolean, old: boolean}} Trestle `open`: the deck is broken because there is no quorum
  */
 
-const NARROW = 520;
-const LETTER = 7.1; // The typical character width of a label, in pixels.
+const NARROW_PIXELS = 520;
+const CHARACTER_PIXELS = 7.1; // The typical character width of a label, in pixels.
 
 /**
  * @param {string} text
- * @param {number} room in pixels
+ * @param {number} availableWidth in pixels
  */
-function cut(text, room) {
-  const most = Math.max(3, Math.floor(room / LETTER));
-  return text.length > most ? `${text.slice(0, most - 1)}…` : text;
+function truncate(text, availableWidth) {
+  const maxCount = Math.max(3, Math.floor(availableWidth / CHARACTER_PIXELS));
+  return text.length > maxCount ? `${text.slice(0, maxCount - 1)}…` : text;
 }
 
 /** @param {Leg} leg */
-const carries = (leg) => ['leader', 'follower', 'draining'].includes(leg.is);
+const isInService = (leg) => ['leader', 'follower', 'draining'].includes(leg.role);
 
 /**
- * @param {Trestle} what
+ * @param {Trestle} model
  * @param {number} width
  */
 export function drawCluster({legs, wagons, open, old}, width) {
-  const narrow = width < NARROW;
+  const narrow = width < NARROW_PIXELS;
   const column = width / legs.length;
   /** @param {number} i */
   const middle = (i) => column * (i + 0.5);
   const at = legs.map((leg) => wagons.filter((wagon) => wagon.node === leg.name));
-  const most = Math.max(1, ...at.map((all) => all.length));
-  const deck = open ? 34 : narrow ? 2 + 30 * most : 34;
+  const maxCount = Math.max(1, ...at.map((all) => all.length));
+  const deck = open ? 34 : narrow ? 2 + 30 * maxCount : 34;
   const plate = deck + (narrow ? 96 : 118);
   const plateWidth = Math.min(column - 10, 196);
-  const tall = plateWidth > 130 ? 70 : 50;
+  const plateHeight = plateWidth > 130 ? 70 : 50;
   const parts = [];
 
-  for (let i = 0; i + 1 < legs.length; i++) parts.push(...brace(middle(i), middle(i + 1), deck, plate, carries(legs[i]) && carries(legs[i + 1]), open));
-  parts.push(...(open ? broken(legs.length, column, width, deck) : [svg('rect', {class: 'bar', x: 0, y: deck, width, height: 10})]));
+  for (let i = 0; i + 1 < legs.length; i++) parts.push(...brace(middle(i), middle(i + 1), deck, plate, isInService(legs[i]) && isInService(legs[i + 1]), open));
+  parts.push(...(open ? brokenDeck(legs.length, column, width, deck) : [svg('rect', {class: 'bar', x: 0, y: deck, width, height: 10})]));
   legs.forEach((leg, i) => {
-    if (!open) parts.push(...load(at[i], middle(i), column, deck, narrow));
-    parts.push(pillar(leg, middle(i), deck, plate, plateWidth, tall));
+    if (!open) parts.push(...drawBridges(at[i], middle(i), column, deck, narrow));
+    parts.push(pillar(leg, middle(i), deck, plate, plateWidth, plateHeight));
   });
-  const words = legs.map((leg) => t('drawing.node', {node: leg.name, role: t(`role.${leg.is}`)})).join(', ');
-  return svg('svg', {viewBox: `0 0 ${width} ${plate + tall + 4}`, role: 'group', 'aria-label': t('drawing', {nodes: words}), class: old ? 'faded' : null}, ...parts);
+  const label = legs.map((leg) => t('drawing.node', {node: leg.name, role: t(`role.${leg.role}`)})).join(', ');
+  return svg('svg', {viewBox: `0 0 ${width} ${plate + plateHeight + 4}`, role: 'group', 'aria-label': t('drawing', {nodes: label}), class: old ? 'faded' : null}, ...parts);
 }
 
 /**
@@ -78,13 +78,13 @@ function brace(from, to, deck, plate, linked, open) {
  * @param {number} width
  * @param {number} deck
  */
-function broken(pieces, column, width, deck) {
+function brokenDeck(pieces, column, width, deck) {
   const parts = Array.from({length: pieces}, (_, i) => {
-    const lean = i === 0 ? 5 : i === pieces - 1 ? -5 : 0;
+    const tilt = i === 0 ? 5 : i === pieces - 1 ? -5 : 0;
     return svg('rect', {class: 'shut', x: column * i + 5, y: deck, width: column - 10, height: 10,
-      transform: `rotate(${lean} ${i ? column * i + 5 : column - 5} ${deck + 5})`});
+      transform: `rotate(${tilt} ${i ? column * i + 5 : column - 5} ${deck + 5})`});
   });
-  return [...parts, svg('text', {class: 'fault', x: width / 2, y: 14, 'text-anchor': 'middle', 'font-size': 14}, t('drawing.shut'))];
+  return [...parts, svg('text', {class: 'fault', x: width / 2, y: 14, 'text-anchor': 'middle', 'font-size': 14}, t('drawing.no-quorum'))];
 }
 
 /**
@@ -95,18 +95,18 @@ function broken(pieces, column, width, deck) {
  * @param {number} deck
  * @param {boolean} narrow
  */
-function load(wagons, middle, column, deck, narrow) {
+function drawBridges(wagons, middle, column, deck, narrow) {
   const width = Math.min(column - 16, 150) / Math.max(1, narrow ? 1 : wagons.length) - 4;
   return wagons.map((wagon, i) => {
     const x = narrow ? middle - width / 2 : middle - ((width + 4) * wagons.length) / 2 + i * (width + 4) + 2;
     const y = deck - 28 - (narrow ? i * 30 : 0);
     return svg('g', {}, svg('title', {}, wagon.name),
       svg('rect', {class: 'wagon', x, y, width, height: 24, rx: 2}),
-      svg('text', {x: x + width / 2, y: y + 16.5, 'text-anchor': 'middle', 'font-size': 12.5}, cut(wagon.name, width - 8)));
+      svg('text', {x: x + width / 2, y: y + 16.5, 'text-anchor': 'middle', 'font-size': 12.5}, truncate(wagon.name, width - 8)));
   });
 }
 
-const LOOKS = {leader: 'leads', follower: '', draining: 'free', lost: 'gone', alone: '', joining: 'free'};
+const ROLE_CLASSES = {leader: 'leads', follower: '', draining: 'free', lost: 'gone', alone: '', joining: 'free'};
 
 /**
  * @param {Leg} leg
@@ -114,19 +114,19 @@ const LOOKS = {leader: 'leads', follower: '', draining: 'free', lost: 'gone', al
  * @param {number} deck
  * @param {number} plate
  * @param {number} width
- * @param {number} tall
+ * @param {number} plateHeight
  */
-function pillar(leg, middle, deck, plate, width, tall) {
-  const role = t(`role.${leg.is}`);
+function pillar(leg, middle, deck, plate, width, plateHeight) {
+  const role = t(`role.${leg.role}`);
   /**
-   * @param {string} look
+   * @param {string} className
    * @param {number} below
-   * @param {string} words
+   * @param {string} label
    */
-  const line = (look, below, words) => svg('text', {class: look, x: middle, y: plate + below, 'text-anchor': 'middle'}, cut(words, width - 6));
-  return svg('a', {class: LOOKS[leg.is], href: `#/sessions?part=${encodeURIComponent(leg.name)}`, 'aria-label': t('drawing.node', {node: leg.name, role})},
+  const line = (className, below, label) => svg('text', {class: className, x: middle, y: plate + below, 'text-anchor': 'middle'}, truncate(label, width - 6));
+  return svg('a', {class: ROLE_CLASSES[leg.role], href: `#/sessions?part=${encodeURIComponent(leg.name)}`, 'aria-label': t('drawing.node', {node: leg.name, role})},
     svg('title', {}, leg.name),
     svg('path', {class: 'leg', d: `M${middle - 22} ${plate}L${middle - 9} ${deck + 12}M${middle + 22} ${plate}L${middle + 9} ${deck + 12}`}),
-    svg('rect', {class: 'plate', x: middle - width / 2, y: plate, width, height: tall, rx: 3}),
-    line('name', 21, leg.name), line('tiny role', 39, role), tall > 50 ? line('addr', 58, leg.address) : null);
+    svg('rect', {class: 'plate', x: middle - width / 2, y: plate, width, height: plateHeight, rx: 3}),
+    line('name', 21, leg.name), line('tiny role', 39, role), plateHeight > 50 ? line('addr', 58, leg.address) : null);
 }

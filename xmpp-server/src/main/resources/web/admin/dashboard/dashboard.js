@@ -42,20 +42,20 @@ export async function showDashboard(page, signal, showLocation) {
   signal.addEventListener('abort', () => redraw.disconnect());
   /** Whether a cluster-wide query is in flight. It can take seconds, so the status poll does not wait for it. */
   let inFlight = false;
-  for (let turn = 0; !signal.aborted; turn++) {
+  for (let poll = 0; !signal.aborted; poll++) {
     if (!document.hidden) {
       try {
         const status = await query('xmpp cluster status');
         // Without a quorum, do not wait for the other nodes.
         /** @type {Details} */
-        const known = data ?? (isServing({status}) ? await fetchDetails(NOTHING) : NOTHING);
-        data = {...known, status, silentSince: 0};
-      } catch (failed) {
-        if (data && failed instanceof ApiError && failed.status === 0) data = {...data, silentSince: data.silentSince || Date.now()};
-        else if (!data) unknown(elements.headline, /** @type {Error} */ (failed));
+        const previous = data ?? (isServing({status}) ? await fetchDetails(NO_DETAILS) : NO_DETAILS);
+        data = {...previous, status, silentSince: 0};
+      } catch (error) {
+        if (data && error instanceof ApiError && error.status === 0) data = {...data, silentSince: data.silentSince || Date.now()};
+        else if (!data) showUnavailable(elements.headline, /** @type {Error} */ (error));
       }
       draw();
-      if (data && !data.silentSince && !inFlight && turn % DETAIL_INTERVAL === 0) {
+      if (data && !data.silentSince && !inFlight && poll % DETAIL_INTERVAL === 0) {
         inFlight = true;
         fetchDetails(data).then((values) => {
           inFlight = false;
@@ -70,10 +70,10 @@ export async function showDashboard(page, signal, showLocation) {
 
 /**
  * @param {HTMLElement} place
- * @param {Error} why
+ * @param {Error} error
  */
-const unknown = (place, why) =>
-  fillIfChanged(place, why.message, () => [el('h1', {class: 'headline stop'}, t('not-known')), el('p', {class: 'lead'}, english(why.message))]);
+const showUnavailable = (place, error) =>
+  fillIfChanged(place, error.message, () => [el('h1', {class: 'headline stop'}, t('status-unavailable')), el('p', {class: 'lead'}, english(error.message))]);
 
 /**
  * Waits for the given time, or until the page's visibility changes.
@@ -81,41 +81,41 @@ const unknown = (place, why) =>
  * @param {AbortSignal} signal
  */
 const pause = (millis, signal) => new Promise((resolve) => {
-  const over = new AbortController();
+  const listeners = new AbortController();
   const end = () => {
     clearTimeout(timer);
-    over.abort();
+    listeners.abort();
     resolve(null);
   };
   const timer = setTimeout(end, millis);
-  signal.addEventListener('abort', end, {signal: over.signal});
-  document.addEventListener('visibilitychange', end, {signal: over.signal});
+  signal.addEventListener('abort', end, {signal: listeners.signal});
+  document.addEventListener('visibilitychange', end, {signal: listeners.signal});
 });
 
 /** @typedef {Omit<DashboardData, 'status'>} Details */
 
 /** @type {Details} */
-const NOTHING = {load: null, terms: [], alarms: [], refusals: [], log: [], domain: '', silentSince: 0};
+const NO_DETAILS = {load: null, terms: [], alarms: [], refusals: [], log: [], domain: '', silentSince: 0};
 
 /**
  * Fetches everything except the status. A failed query keeps its previous value.
- * @param {Details} known
+ * @param {Details} previous
  * @returns {Promise<Details>}
  */
-async function fetchDetails(known) {
+async function fetchDetails(previous) {
   /**
    * @template T
    * @param {string} words
    * @param {string} part of the answer; empty for all of it
-   * @param {T} otherwise
+   * @param {T} fallback
    * @returns {Promise<T>}
    */
-  const ask = (words, part, otherwise) => query(words).then((values) => (part ? values[part] ?? otherwise : values), () => otherwise);
+  const queryOr = (words, part, fallback) => query(words).then((values) => (part ? values[part] ?? fallback : values), () => fallback);
   const [load, terms, alarms, refusals, log, domain] = await Promise.all([
-    ask('xmpp load', '', known.load), ask('xmpp cluster journal', 'terms', known.terms), ask('xmpp alarms', 'alarms', known.alarms),
-    ask('xmpp refusals', 'refusals', known.refusals), ask('xmpp log', 'lines', known.log),
-    known.domain || ask('xmpp', 'domain', '')]);
-  return {load, terms, alarms, refusals, log, domain, silentSince: known.silentSince};
+    queryOr('xmpp load', '', previous.load), queryOr('xmpp cluster journal', 'terms', previous.terms), queryOr('xmpp alarms', 'alarms', previous.alarms),
+    queryOr('xmpp refusals', 'refusals', previous.refusals), queryOr('xmpp log', 'lines', previous.log),
+    previous.domain || queryOr('xmpp', 'domain', '')]);
+  return {load, terms, alarms, refusals, log, domain, silentSince: previous.silentSince};
 }
 
 /**
@@ -160,15 +160,15 @@ function show(elements, data) {
   fillIfChanged(elements.headline, [verdict.sign, verdict.title], () => [el('h1', {class: `headline ${verdict.sign}`, tabindex: '-1'}, verdict.title)]);
   fillIfChanged(elements.verdict, verdict, () => [
     el('p', {class: 'lead'}, verdict.lead),
-    data.silentSince ? others(data) : null,
-    verdict.wrongs.length ? el('ul', {class: 'wrongs'}, ...verdict.wrongs.map(problemNotice)) : null]);
-  const left = isServing(data) && !data.silentSince ? setupSteps(data) : [];
-  fillIfChanged(elements.steps, left, () => (left.length ? [renderSteps(left)] : []));
+    data.silentSince ? otherNodeLinks(data) : null,
+    verdict.problems.length ? el('ul', {class: 'wrongs'}, ...verdict.problems.map(problemNotice)) : null]);
+  const remainingSteps = isServing(data) && !data.silentSince ? setupSteps(data) : [];
+  fillIfChanged(elements.steps, remainingSteps, () => (remainingSteps.length ? [renderSteps(remainingSteps)] : []));
   const busy = load && verdict.sign === 'well' ? figures(load) : [];
   fillIfChanged(elements.busy, busy, () => busy.map(([name, value]) => el('div', {}, el('dt', {}, name), el('dd', {}, value))));
-  const what = trestle(data);
+  const model = diagramModel(data);
   const width = Math.max(280, Math.floor(elements.drawing.clientWidth));
-  fillIfChanged(elements.drawing, [what, width], () => [drawCluster(what, width)]);
+  fillIfChanged(elements.drawing, [model, width], () => [drawCluster(model, width)]);
   fillIfChanged(elements.caption, verdict.caption, () => [verdict.caption]);
   fillIfChanged(elements.facts, values, () => values.map(([name, value]) => el('div', {}, el('dt', {}, name), el('dd', {}, value))));
   fillIfChanged(elements.bridges, [load?.callbridges, data.refusals, isServing(data)], () => bridges(data));
@@ -190,29 +190,29 @@ function figures({nodes, callbridges}) {
   /** @param {(node: import('../api-types.js').NodeLoad) => number | undefined} part */
   const sum = (part) => nodes.reduce((all, node) => all + (part(node) ?? 0), 0);
   const guests = sum((node) => node.guests);
-  return [[t('busy.people'), sum((node) => node.people) - guests], ...(guests ? [/** @type {[string, number]} */ ([t('busy.guests'), guests])] : []), [t('busy.bridges'), callbridges.filter((place) => place.nodes.length).length],
-    [t('busy.relayed'), sum((node) => (node.relaysUdp ?? 0) + (node.relaysTcp ?? 0) + (node.relaysTls ?? 0))]];
+  return [[t('usage.users'), sum((node) => node.people) - guests], ...(guests ? [/** @type {[string, number]} */ ([t('usage.guests'), guests])] : []), [t('usage.bridges'), callbridges.filter((place) => place.nodes.length).length],
+    [t('usage.relayed'), sum((node) => (node.relaysUdp ?? 0) + (node.relaysTcp ?? 0) + (node.relaysTls ?? 0))]];
 }
 
-/** @param {Problem} what */
-const problemNotice = (what) => {
+/** @param {Problem} problem */
+const problemNotice = (problem) => {
   /** @param {string} text */
-  const words = (text) => (what.english ? english(text) : text);
-  return el('li', {class: `notice ${what.sign}`},
-    el('h2', {class: 'sign'}, words(what.what)),
-    what.why && el('p', {}, words(what.why)),
-    what.todo && el('p', {}, el('b', {}, t('to-do')), ' ', words(what.todo)),
-    what.command && commandLine(what.command),
-    what.more && el('p', {class: 'small'}, what.more),
-    what.link && el('p', {}, el('a', {class: 'button little', href: what.link.href}, what.link.words)));
+  const words = (text) => (problem.english ? english(text) : text);
+  return el('li', {class: `notice ${problem.sign}`},
+    el('h2', {class: 'sign'}, words(problem.title)),
+    problem.cause && el('p', {}, words(problem.cause)),
+    problem.remedy && el('p', {}, el('b', {}, t('to-do')), ' ', words(problem.remedy)),
+    problem.command && commandLine(problem.command),
+    problem.hint && el('p', {class: 'small'}, problem.hint),
+    problem.link && el('p', {}, el('a', {class: 'button little', href: problem.link.href}, problem.link.label)));
 };
 
 /**
  * Links to the dashboards of the other nodes, for when this node stops responding.
  * @param {DashboardData} data
  */
-const others = ({status}) => el('div', {class: 'notice stop'},
-  el('h2', {class: 'sign'}, t('silent.others')),
+const otherNodeLinks = ({status}) => el('div', {class: 'notice stop'},
+  el('h2', {class: 'sign'}, t('unresponsive.others')),
   el('ul', {class: 'ways'}, ...status.peers.filter((peer) => peer.id !== status.self).map((peer) => {
     const address = `https://${peer.client.replace(/:\d+$/, '')}${location.port && `:${location.port}`}/`;
     return el('li', {}, el('a', {href: address}, peer.name), ' ', el('bdi', {class: 'mono soft'}, address));
@@ -222,15 +222,15 @@ const others = ({status}) => el('div', {class: 'notice stop'},
  * @param {DashboardData} data
  * @returns {import('./cluster-diagram.js').Trestle}
  */
-function trestle(data) {
+function diagramModel(data) {
   const {status} = data;
-  const shut = !isServing(data) || data.silentSince > 0;
+  const unavailable = !isServing(data) || data.silentSince > 0;
   return {
     legs: status.peers.map((peer) => ({
       name: peer.name, address: peer.client.replace(/:\d+$/, ''),
-      is: peer.id === status.self && data.silentSince ? 'lost' : !peer.up && peer.id !== status.self ? 'lost'
+      role: peer.id === status.self && data.silentSince ? 'lost' : !peer.up && peer.id !== status.self ? 'lost'
         : !isServing(data) ? 'alone' : !peer.voting ? 'joining' : peer.leader ? 'leader' : peer.draining ? 'draining' : 'follower'})),
     wagons: (data.load?.callbridges ?? []).filter((place) => place.nodes.length)
       .map((place) => ({name: place.callbridge, node: place.nodes[0]})),
-    open: shut && !data.silentSince, old: data.silentSince > 0};
+    open: unavailable && !data.silentSince, old: data.silentSince > 0};
 }

@@ -9,39 +9,39 @@ import {hasText, formatMillis, formatList, formatTime, formatNumber, t, formatSe
  *
  * @typedef {object} Problem a problem with its cause and remedy
  * @property {import('../../shared/components.js').Sign} sign
- * @property {string} what
- * @property {string} why
- * @property {string} todo
+ * @property {string} title
+ * @property {string} cause
+ * @property {string} remedy
  * @property {string} [command]
- * @property {string} [more]
- * @property {{href: string, words: string}} [link]
+ * @property {string} [hint]
+ * @property {{href: string, label: string}} [link]
  * @property {boolean} [english] whether the text comes from the node and is in English
  *
  * @typedef {object} Verdict
  * @property {import('../../shared/components.js').Sign} sign
  * @property {string} title
  * @property {string} lead
- * @property {Problem[]} wrongs
+ * @property {Problem[]} problems
  * @property {string} caption below the drawing
  */
 
 /** A node that has been down for less time is probably restarting, so its removal is not offered. */
 const OFFER_REMOVAL_AFTER_MILLIS = 15 * 60_000;
 /** These alarms are derived from the status instead, in more detail. */
-const TOLD_HERE = ['xmppClusterQuorumLost', 'xmppClusterPeerMissing'];
+const DERIVED_ALARMS = ['xmppClusterQuorumLost', 'xmppClusterPeerMissing'];
 
 /** The first estimate of each event's time, cached because later estimates vary slightly. */
-const moments = /** @type {Map<string, number>} */ (new Map());
+const eventTimes = /** @type {Map<string, number>} */ (new Map());
 
 /**
- * @param {string} what
+ * @param {string} eventKey
  * @param {number} millisAgo
  */
-function since(what, millisAgo) {
+function since(eventKey, millisAgo) {
   const estimate = Date.now() - millisAgo;
-  const before = moments.get(what);
+  const before = eventTimes.get(eventKey);
   if (before !== undefined && Math.abs(before - estimate) < 5000) return before;
-  moments.set(what, estimate);
+  eventTimes.set(eventKey, estimate);
   return estimate;
 }
 
@@ -77,21 +77,21 @@ export const leaderSince = ({status}) =>
  * @param {import('../api-types.js').Alarm[]} alarms
  * @returns {Problem}
  */
-function missing(peer, alarms) {
+function missingPeer(peer, alarms) {
   // The command depends on how that node is installed. The alarm's remedy has it in double quotes.
   const remedy = alarms.find((each) => each.type === 'xmppClusterPeerMissing' && each.about === peer.name)?.cure;
   const mayBeLost = peer.lastHeardMillis === null || peer.lastHeardMillis > OFFER_REMOVAL_AFTER_MILLIS;
   const names = {node: peer.name, host: host(peer.cluster), port: port(peer.cluster)};
   return {
     sign: 'care',
-    what: peer.lastHeardMillis === null
+    title: peer.lastHeardMillis === null
       ? t('peer.never', names)
       : t('peer.lost', {...names, time: formatTime(since(peer.id, peer.lastHeardMillis))}),
-    why: t('peer.why', names),
-    todo: t('peer.todo', names),
+    cause: t('peer.why', names),
+    remedy: t('peer.todo', names),
     command: remedy?.match(/"([^"]+)"/)?.[1],
-    more: t('peer.port', names),
-    link: mayBeLost ? {href: `#/do/xmpp/cluster/remove?node=${encodeURIComponent(peer.name)}`, words: t('peer.remove', names)} : undefined};
+    hint: t('peer.port', names),
+    link: mayBeLost ? {href: `#/do/xmpp/cluster/remove?node=${encodeURIComponent(peer.name)}`, label: t('peer.remove', names)} : undefined};
 }
 
 /**
@@ -99,7 +99,7 @@ function missing(peer, alarms) {
  * @returns {Problem}
  */
 const alarm = ({type, words, cure}) =>
-  ({sign: 'care', what: hasText(`alarm.${type}`) ? t(`alarm.${type}`) : words, why: hasText(`alarm.${type}`) ? words : '', todo: qualifyCommands(cure), english: true});
+  ({sign: 'care', title: hasText(`alarm.${type}`) ? t(`alarm.${type}`) : words, cause: hasText(`alarm.${type}`) ? words : '', remedy: qualifyCommands(cure), english: true});
 
 /**
  * Returns a problem if call bridges are configured and none is connected.
@@ -108,49 +108,49 @@ const alarm = ({type, words, cure}) =>
  */
 function absentBridges({load}) {
   if (!load?.callbridges.length || load.callbridges.some((bridge) => bridge.nodes.length)) return [];
-  return [{sign: 'care', what: t('no-bridge'), why: t('no-bridge.why'), todo: t('no-bridge.todo'), command: `probe callbridge ${load.callbridges[0].callbridge}`}];
+  return [{sign: 'care', title: t('no-bridge'), cause: t('no-bridge.why'), remedy: t('no-bridge.todo'), command: `probe callbridge ${load.callbridges[0].callbridge}`}];
 }
 
 /**
- * @param {DashboardData} seen
+ * @param {DashboardData} data
  * @returns {Verdict}
  */
-export function computeVerdict(seen) {
-  const {status} = seen;
-  const lost = lostPeers(seen);
+export function computeVerdict(data) {
+  const {status} = data;
+  const lost = lostPeers(data);
   const names = formatList(lost.map((peer) => peer.name));
-  const up = {up: status.quorum.up, needed: quorumSize(seen), voters: status.quorum.voters};
-  if (seen.silentSince) {
-    return {sign: 'stop', title: t('silent', {node: ownName(seen)}), lead: t('silent.lead', {time: formatTime(seen.silentSince)}),
-      wrongs: [], caption: t('silent.caption', {time: formatTime(seen.silentSince)})};
+  const up = {up: status.quorum.up, needed: quorumSize(data), voters: status.quorum.voters};
+  if (data.silentSince) {
+    return {sign: 'stop', title: t('unresponsive', {node: ownName(data)}), lead: t('unresponsive.lead', {time: formatTime(data.silentSince)}),
+      problems: [], caption: t('unresponsive.caption', {time: formatTime(data.silentSince)})};
   }
-  const wrongs = [...lost.map((peer) => missing(peer, seen.alarms)), ...seen.alarms.filter((each) => !TOLD_HERE.includes(each.type)).map(alarm),
-    ...(isServing(seen) ? absentBridges(seen) : [])];
-  if (!isServing(seen)) {
-    return {sign: 'stop', title: t('no-quorum'), lead: t(lost.length ? 'no-quorum.lead' : 'no-quorum.election', {node: ownName(seen), nodes: names}),
-      wrongs: [...notice(seen), ...wrongs.map((wrong) => ({...wrong, sign: /** @type {const} */ ('stop'), link: undefined}))],
-      caption: t('caption.shut', up)};
+  const problems = [...lost.map((peer) => missingPeer(peer, data.alarms)), ...data.alarms.filter((each) => !DERIVED_ALARMS.includes(each.type)).map(alarm),
+    ...(isServing(data) ? absentBridges(data) : [])];
+  if (!isServing(data)) {
+    return {sign: 'stop', title: t('no-quorum'), lead: t(lost.length ? 'no-quorum.lead' : 'no-quorum.election', {node: ownName(data), nodes: names}),
+      problems: [...notice(data), ...problems.map((problem) => ({...problem, sign: /** @type {const} */ ('stop'), link: undefined}))],
+      caption: t('caption.no-quorum', up)};
   }
   if (lost.length) {
-    const leads = leaderSince(seen);
-    const now = {node: leader(seen)?.name ?? '', time: leads ? formatTime(leads) : '', nodes: names};
+    const electedAt = leaderSince(data);
+    const now = {node: leader(data)?.name ?? '', time: electedAt ? formatTime(electedAt) : '', nodes: names};
     return {sign: 'care', title: t('lost', {nodes: names}),
-      lead: t(status.quorum.mayLose > 0 ? 'lost.lead' : 'lost.lead.last', now), wrongs, caption: t('caption.lost', up)};
+      lead: t(status.quorum.mayLose > 0 ? 'lost.lead' : 'lost.lead.last', now), problems, caption: t('caption.lost', up)};
   }
-  if (wrongs.length) {
-    return {sign: 'care', title: t('mend', {count: wrongs.length}), lead: t('mend.lead'), wrongs, caption: t('caption.well', up)};
+  if (problems.length) {
+    return {sign: 'care', title: t('problems', {count: problems.length}), lead: t('problems.lead'), problems, caption: t('caption.healthy', up)};
   }
-  if (!seen.load || seen.load.nodes.some((node) => !node.answers)) {
-    return {sign: 'rest', title: t('unverified'), lead: t('unverified.lead'), wrongs, caption: t('caption.well', up)};
+  if (!data.load || data.load.nodes.some((node) => !node.answers)) {
+    return {sign: 'rest', title: t('unverified'), lead: t('unverified.lead'), problems, caption: t('caption.healthy', up)};
   }
-  if (!seen.domain || !seen.load.users) {
-    return {sign: 'rest', title: t('first'), lead: t('first.lead'), wrongs, caption: status.peers.length === 1 ? t('caption.alone') : t('caption.well', up)};
+  if (!data.domain || !data.load.users) {
+    return {sign: 'rest', title: t('setup'), lead: t('setup.lead'), problems, caption: status.peers.length === 1 ? t('caption.standalone') : t('caption.healthy', up)};
   }
   if (status.peers.length === 1) {
-    return {sign: 'well', title: t('alone'), lead: `${t('alone.lead')} ${t('well.doctor')}`, wrongs, caption: t('caption.alone')};
+    return {sign: 'well', title: t('standalone'), lead: `${t('standalone.lead')} ${t('healthy.doctor')}`, problems, caption: t('caption.standalone')};
   }
-  const tolerance = t(['well.lead.none', 'well.lead.one'][status.quorum.mayLose] ?? 'well.lead', {count: status.quorum.mayLose});
-  return {sign: 'well', title: t('well'), lead: `${tolerance} ${t('well.doctor')}`, wrongs, caption: t('caption.well', up)};
+  const tolerance = t(['healthy.lead.none', 'healthy.lead.one'][status.quorum.mayLose] ?? 'healthy.lead', {count: status.quorum.mayLose});
+  return {sign: 'well', title: t('healthy'), lead: `${tolerance} ${t('healthy.doctor')}`, problems, caption: t('caption.healthy', up)};
 }
 
 /**
@@ -159,29 +159,29 @@ export function computeVerdict(seen) {
  * @returns {Problem[]}
  */
 const notice = ({status}) =>
-  (status.notice ? [{sign: 'stop', what: t('notice'), why: status.notice, todo: '', english: true}] : []);
+  (status.notice ? [{sign: 'stop', title: t('notice'), cause: status.notice, remedy: '', english: true}] : []);
 
 /**
  * Returns the figures shown below the drawing.
- * @param {DashboardData} seen
+ * @param {DashboardData} data
  * @returns {[string, string][]}
  */
-export function facts(seen) {
-  const {quorum} = seen.status;
-  const leads = leaderSince(seen);
-  const first = leader(seen);
-  const [latest, before] = seen.terms;
+export function facts(data) {
+  const {quorum} = data.status;
+  const electedAt = leaderSince(data);
+  const first = leader(data);
+  const [latest, before] = data.terms;
   const gap = before?.leaderlessMillis;
   /** @type {[string, string][]} */
-  const told = [
-    [t('fact.quorum'), t('fact.quorum.value', {up: quorum.up, voters: quorum.voters, needed: quorumSize(seen)})],
+  const entries = [
+    [t('fact.quorum'), t('fact.quorum.value', {up: quorum.up, voters: quorum.voters, needed: quorumSize(data)})],
     [t('fact.leader'), !first ? t('fact.leader.none')
-      : leads ? t('fact.leader.value', {node: first.name, time: formatSeconds((Date.now() - leads) / 1000)}) : first.name]];
+      : electedAt ? t('fact.leader.value', {node: first.name, time: formatSeconds((Date.now() - electedAt) / 1000)}) : first.name]];
   if (first && latest && gap !== undefined && Date.now() - Date.parse(latest.from) < 3_600_000) {
-    told.push([t('fact.gap'), formatMillis(gap)]);
+    entries.push([t('fact.gap'), formatMillis(gap)]);
   }
-  const delays = (seen.load?.nodes ?? []).flatMap(({node, answers, delayMicros}) =>
+  const delays = (data.load?.nodes ?? []).flatMap(({node, answers, delayMicros}) =>
     (answers && delayMicros !== undefined ? [t('fact.delay.value', {node, count: formatNumber(delayMicros / 1000, {maximumSignificantDigits: 2})})] : []));
-  if (delays.length) told.push([t('fact.delay'), formatList(delays)]);
-  return told;
+  if (delays.length) entries.push([t('fact.delay'), formatList(delays)]);
+  return entries;
 }

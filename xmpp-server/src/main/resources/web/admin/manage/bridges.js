@@ -32,7 +32,7 @@ export function show(view) {
       {name: t('address'), cell: (bridge) => identifier(address(bridge))},
       {name: t('state'), cell: state},
       {name: t('node'), cell: (bridge) => bridge.connectedTo?.[0]},
-      {name: t('stands-by'), cell: (bridge) => formatList(bridge.connectedTo?.slice(1) ?? [])},
+      {name: t('standby-nodes'), cell: (bridge) => formatList(bridge.connectedTo?.slice(1) ?? [])},
       {name: t('bridge.fingerprint'), cell: (bridge) => bridge.fingerprint && identifier(bridge.fingerprint)},
       {name: t('bridge.manages'), cell: (bridge) => yesOrNo(Boolean(bridge.managesUsers))}]},
     empty: () => emptyState(t('bridges.none'), el('span', {}, t('bridges.setup')), commandLine('trestle bridge init'))});
@@ -68,7 +68,7 @@ async function load(request) {
 /** @param {Bridge} bridge */
 function state({connectedTo, refusal}) {
   if (connectedTo) return statusBadge('well', t('bridge.connected'));
-  return refusal ? el('div', {}, statusBadge('stop', t('bridge.refused')), el('div', {class: 'detail'}, english(refusal))) : statusBadge('rest', t('bridge.away'));
+  return refusal ? el('div', {}, statusBadge('stop', t('bridge.refused')), el('div', {class: 'detail'}, english(refusal))) : statusBadge('rest', t('bridge.not-connected'));
 }
 
 /** @param {Bridge} bridge */
@@ -88,7 +88,7 @@ function add() {
 /** @param {string} name */
 const showSecret = (name) => detailsDialog(name,
   async () => /** @type {Bridge[]} */ ((await query('xmpp callbridge list', {'show-secrets': true})).callbridges).filter((each) => each.callbridge === name),
-  (found) => (found.length ? credentials(found[0]) : [t('nothing')]));
+  (found) => (found.length ? credentials(found[0]) : [t('no-entries')]));
 
 /** @param {Bridge} bridge */
 function changePermissions({callbridge: name, managesUsers}) {
@@ -103,5 +103,5 @@ const test = (name) => detailsDialog(t('test.title', {name}), () => query('probe
     {name: t('result'), cell: (/** @type {any} */ step) => outcomeBadge(step.success)}, {name: t('details'), cell: (step) => english(step.words)}]}, steps)])]);
 
 /** @param {string} name */
-const remove = (name) => confirmAndRun({title: t('delete.title', {name}), effect: t('gone.xmpp callbridge del', {name}), submit: t('delete'),
+const remove = (name) => confirmAndRun({title: t('delete.title', {name}), effect: t('effect.xmpp callbridge del', {name}), submit: t('delete'),
   success: t('deleted', {name}), confirmName: name}, 'xmpp callbridge del', {name});

@@ -22,7 +22,7 @@ const ORDER_TIMEOUT_MILLIS = 600_000;
 /** @param {import('./ui/layout.js').View} view */
 export function show(view) {
   const list = loader({signal: view.signal, pollMillis: 30_000, load: () => query('pki usage'),
-    render: ({certificates}) => (certificates.length ? certificates.map(certificateCard) : [emptyState(t('nothing'))])});
+    render: ({certificates}) => (certificates.length ? certificates.map(certificateCard) : [emptyState(t('no-entries'))])});
   /** @type {ReturnType<typeof loader>} */
   const acme = loader({signal: view.signal, pollMillis: 30_000, load: () => query('pki acme status'),
     render: (status) => [status.enabled && acmeCard(status, () => renew().then(acme.refresh).then(list.refresh))]});

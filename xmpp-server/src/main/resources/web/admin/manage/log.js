@@ -26,7 +26,7 @@ export function show(view) {
       {name: t('node'), cell: (line) => line.node},
       {name: t('log.level'), cell: ({level}) => (level === 'error' ? statusBadge('stop', level) : level === 'warn' ? statusBadge('care', level) : level)},
       {name: t('log.message'), cell: (line) => el('span', {class: 'log-message'}, english(line.message))}]},
-    empty: () => emptyState(t('nothing'))});
+    empty: () => emptyState(t('no-entries'))});
   const refresh = () => {
     lines = null;
     return list.refresh();

@@ -47,7 +47,7 @@ export function show(view) {
 function details(room, signal) {
   /** @type {(label: string, rows: any[], columns: import('./ui/table.js').Column<any>[]) => HTMLElement[]} */
   const section = (label, rows, columns) => [el('h3', {}, label), pagedList({signal, limit: 10, load: (request) => slice(rows, request),
-    table: {label, columns}, empty: () => el('p', {class: 'soft'}, t('nothing'))}).element];
+    table: {label, columns}, empty: () => el('p', {class: 'soft'}, t('no-entries'))}).element];
   return [
     facts([t('name'), room.name ? el('bdi', {}, room.name) : null], [t('room.kind'), t(room.persistent ? 'room.persistent' : 'room.temporary')],
       [t('room.public'), yesOrNo(room.public)], [t('room.members-only'), yesOrNo(room.membersOnly)], [t('room.password'), yesOrNo(room.passwordProtected)],

@@ -20,7 +20,7 @@ import {rowAction} from './ui/table.js';
  * @property {string} [since]
  */
 
-const SIGNS = /** @type {const} */ ({session: 'well', away: 'care', active: 'well', 'stand-by': 'rest'});
+const STATUS_ICONS = /** @type {const} */ ({session: 'well', away: 'care', active: 'well', 'stand-by': 'rest'});
 
 /** @param {import('./ui/layout.js').View} view */
 export function show(view) {
@@ -50,7 +50,7 @@ export function show(view) {
 }
 
 /** @param {Session} session */
-const state = (session) => (session.address === undefined ? statusBadge('rest', t('unknown')) : statusBadge(SIGNS[session.state], t(`session.${session.state}`)));
+const state = (session) => (session.address === undefined ? statusBadge('rest', t('unknown')) : statusBadge(STATUS_ICONS[session.state], t(`session.${session.state}`)));
 
 /** @param {string} jid */
 const disconnect = (jid) => confirmAndRun({title: t('session.end.title', {name: jid}), effect: t('session.end.effect'), submit: t('session.end'),

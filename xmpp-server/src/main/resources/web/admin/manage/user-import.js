@@ -18,7 +18,7 @@ const IMPORT_TIMEOUT_MILLIS = 3_600_000;
 /** The node's limit for a request, less room for the other fields. */
 const MAX_UPLOAD_BYTES = (4 << 20) - 1024;
 const PROGRESS_MILLIS = 1000;
-const SIGNS = /** @type {const} */ ({add: 'well', update: 'care', unchanged: 'rest', refuse: 'stop'});
+const STATUS_ICONS = /** @type {const} */ ({add: 'well', update: 'care', unchanged: 'rest', refuse: 'stop'});
 
 /** @param {import('./ui/layout.js').View} view */
 export function show(view) {
@@ -72,7 +72,7 @@ export function show(view) {
         el('ul', {}, ...report.errors.map(({line, reason}) => el('li', {}, el('b', {}, t('import.line.number', {number: line})), english(reason)))),
         el('p', {}, el('a', {href: '#/users'}, t('import.back')))));
     } catch (error) {
-      fill(output, errorNotice(t('not-done'), error, t('change.no-response')), el('p', {}, t('import.repeat')));
+      fill(output, errorNotice(t('command-failed'), error, t('change.no-response')), el('p', {}, t('import.repeat')));
     }
     stop();
     file.input.value = '';
@@ -114,12 +114,12 @@ function renderPreview(dryRun, signal, start) {
   const list = pagedList({
     signal, limit: 10,
     filters: [{name: 'action', label: t('import.filter'), options: [['', t('import.all')],
-      ...Object.keys(SIGNS).map((action) => /** @type {[string, string]} */ ([action, t(`import.${action}`)]))]}],
+      ...Object.keys(STATUS_ICONS).map((action) => /** @type {[string, string]} */ ([action, t(`import.${action}`)]))]}],
     load: (request) => slice(rows.filter((row) => !request.filters.action || row.action === request.filters.action), request),
     table: {label: t('import.preview'), columns: [
       {name: t('import.line'), cell: (row) => t('import.line.number', {number: row.line})},
       {name: t('address'), cell: (row) => row.jid && identifier(row.jid)},
-      {name: t('result'), cell: (row) => statusBadge(SIGNS[row.action], t(`import.${row.action}`))},
+      {name: t('result'), cell: (row) => statusBadge(STATUS_ICONS[row.action], t(`import.${row.action}`))},
       {name: t('reason'), cell: (row) => row.reason && english(row.reason)}]},
     empty: () => null});
   return card(t('import.preview'),

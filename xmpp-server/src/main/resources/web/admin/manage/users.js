@@ -103,5 +103,5 @@ const disable = (jid) => confirmAndRun({title: t('disable.title', {name: jid}), 
   success: t('user.disable.done', {name: jid})}, 'xmpp user disable', {jid});
 
 /** @param {string} jid */
-const remove = (jid) => confirmAndRun({title: t('delete.title', {name: jid}), effect: t('gone.xmpp user del', {name: jid}), submit: t('delete'),
+const remove = (jid) => confirmAndRun({title: t('delete.title', {name: jid}), effect: t('effect.xmpp user del', {name: jid}), submit: t('delete'),
   success: t('deleted', {name: jid}), confirmName: jid}, 'xmpp user del', {jid});

@@ -22,55 +22,55 @@ const TIMEOUT_SECONDS = Number(new URLSearchParams(location.search).get('seconds
 
 /** Runs all probes and shows each result as it arrives. */
 async function check() {
-  frame(el('h1', {class: 'headline rest'}, t('check.going')));
-  let given;
+  frame(el('h1', {class: 'headline rest'}, t('check.running')));
+  let config;
   try {
-    given = await fetchRelays();
-  } catch (refused) {
-    if (refused instanceof ApiError && refused.status === 401) return showLogin(page, {ended: false, then: check});
-    return frame(el('h1', {class: 'headline stop'}, t('check.unknown')), el('p', {class: 'lead'}, /** @type {Error} */ (refused).message), again());
+    config = await fetchRelays();
+  } catch (error) {
+    if (error instanceof ApiError && error.status === 401) return showLogin(page, {ended: false, then: check});
+    return frame(el('h1', {class: 'headline stop'}, t('check.unknown')), el('p', {class: 'lead'}, /** @type {Error} */ (error).message), retryButton());
   }
   if (!('RTCPeerConnection' in globalThis)) return frame(el('h1', {class: 'headline stop'}, t('check.no-webrtc')), el('p', {class: 'lead'}, t('check.no-webrtc.lead')));
   /** @type {Attempt[]} */
-  const tries = given.relays.flatMap((/** @type {Relay} */ relay) => relay.ways.map((way) => ({...way, host: relay.host, outcome: null})));
-  if (!tries.length) return frame(el('h1', {class: 'headline stop'}, t('check.no-relay')), el('p', {class: 'lead'}, t('check.no-relay.lead')), again());
+  const attempts = config.relays.flatMap((/** @type {Relay} */ relay) => relay.ways.map((endpoint) => ({...endpoint, host: relay.host, outcome: null})));
+  if (!attempts.length) return frame(el('h1', {class: 'headline stop'}, t('check.no-relay')), el('p', {class: 'lead'}, t('check.no-relay.lead')), retryButton());
   const stop = new AbortController();
   const started = performance.now();
   /** @type {RangeResult} */
-  const range = {ports: [...new Set(given.relays.map((/** @type {Relay} */ relay) => relay.relayPorts))].join(', '), samples: null, submission: null};
-  show(tries, range, given.address, stop);
-  await Promise.all(tries.map(async (each) => {
-    each.outcome = await probe(each.url, given.username, given.credential, TIMEOUT_SECONDS, stop.signal);
-    show(tries, range, given.address, stop);
+  const range = {ports: [...new Set(config.relays.map((/** @type {Relay} */ relay) => relay.relayPorts))].join(', '), samples: null, submission: null};
+  show(attempts, range, config.address, stop);
+  await Promise.all(attempts.map(async (each) => {
+    each.outcome = await probe(each.url, config.username, config.credential, TIMEOUT_SECONDS, stop.signal);
+    show(attempts, range, config.address, stop);
   }));
   try {
-    await checkRange(tries, range, given, started, stop.signal);
+    await checkRange(attempts, range, config, started, stop.signal);
   } catch {
     range.submission = 'failed';
   }
   range.samples ??= [];
-  show(tries, range, given.address, stop);
+  show(attempts, range, config.address, stop);
 }
 
 /**
  * Tests the relay ports and reports all results to the cluster. Neither proves anything if the browser is inside the firewall.
- * @param {Attempt[]} tries
+ * @param {Attempt[]} attempts
  * @param {RangeResult} range receives the results
  * @param {{address: string, username: string, credential: string}} given
  * @param {number} started
  * @param {AbortSignal} signal
  */
-async function checkRange(tries, range, {address, username, credential}, started, signal) {
-  const udp = tries.filter((each) => each.kind === 'udp' && (each.outcome?.open || each.outcome?.cause === 'lost'));
-  const own = (udp.length && await reflexiveAddress(udp[0].url, signal)) || address;
-  if (!await isOutside(own)) {
+async function checkRange(attempts, range, {address, username, credential}, started, signal) {
+  const udp = attempts.filter((each) => each.kind === 'udp' && (each.outcome?.open || each.outcome?.cause === 'lost'));
+  const ownAddress = (udp.length && await reflexiveAddress(udp[0].url, signal)) || address;
+  if (!await isOutside(ownAddress)) {
     range.submission = 'inside';
     return;
   }
-  const samples = (await Promise.all(udp.map(({host, url}) => sampleRange(host, {urls: url, username, credential}, own, TIMEOUT_SECONDS, signal)))).flat();
+  const samples = (await Promise.all(udp.map(({host, url}) => sampleRange(host, {urls: url, username, credential}, ownAddress, TIMEOUT_SECONDS, signal)))).flat();
   if (signal.aborted) return; // A port that the user did not wait for is not known to be closed.
   range.samples = samples;
-  range.submission = await submit(tries, samples, own, performance.now() - started);
+  range.submission = await submit(attempts, samples, ownAddress, performance.now() - started);
 }
 
 /** @param {...import('../../shared/dom.js').Part} parts */
@@ -78,46 +78,46 @@ function frame(...parts) {
   fill(page, el('div', {class: 'sheet check'}, brand(), ...parts));
 }
 
-const again = () => el('div', {class: 'actions'}, el('button', {class: 'button', id: 'again', onclick: check}, t('check.again')));
+const retryButton = () => el('div', {class: 'actions'}, el('button', {class: 'button', id: 'again', onclick: check}, t('check.again')));
 
 /**
- * @param {Attempt[]} tries
+ * @param {Attempt[]} attempts
  * @param {RangeResult} range
  * @param {string} address
  * @param {AbortController} stop
  */
-function show(tries, range, address, stop) {
-  const verdict = summarize(tries, range);
-  const all = groupByTransport(tries);
+function show(attempts, range, address, stop) {
+  const verdict = summarize(attempts, range);
+  const transports = groupByTransport(attempts);
   const done = range.samples !== null;
-  const hosts = [...new Set(tries.map((each) => each.host))];
+  const hosts = [...new Set(attempts.map((each) => each.host))];
   document.title = `${verdict.title} · Trestle`;
   frame(
     el('div', {role: done ? 'status' : null}, el('h1', {class: `headline ${verdict.sign}`}, verdict.title)), el('p', {class: 'lead'}, verdict.lead),
-    el('section', {'aria-label': t('check.ways')}, el('div', {class: 'ends'}, el('span', {}, t('check.you')), el('span', {}, t('check.relays'))),
-      el('ul', {class: 'tracks'}, ...all.map(line), rangeLine(range))),
+    el('section', {'aria-label': t('check.transports')}, el('div', {class: 'ends'}, el('span', {}, t('check.you')), el('span', {}, t('check.relays'))),
+      el('ul', {class: 'tracks'}, ...transports.map(line), rangeLine(range))),
     range.submission ? el('p', {class: 'small soft', id: 'submission'}, t(`check.submission.${range.submission}`)) : null,
     verdict.letter ? el('section', {class: 'card'},
       el('header', {}, el('h2', {}, t('check.letter')), el('button', {class: 'button main', id: 'copy-letter', onclick: () => copy(verdict.letter)}, t('check.letter.copy'))),
       el('pre', {class: 'letter', tabindex: '0'}, verdict.letter)) : null,
     done ? el('div', {class: 'actions'}, el('button', {class: 'button', id: 'again', onclick: check}, t('check.again')),
-      el('button', {class: 'button', id: 'copy-report', onclick: () => copy(report(tries, range, address))}, t('check.report.copy')))
+      el('button', {class: 'button', id: 'copy-report', onclick: () => copy(report(attempts, range, address))}, t('check.report.copy')))
       : el('div', {class: 'actions'}, el('button', {class: 'button', id: 'again', onclick: () => stop.abort()}, t('check.stop'))),
     done ? el('details', {}, el('summary', {}, t('check.all')),
-      table(t('check.all'), [{name: t('check.relay')}, ...all.map((track) => ({name: transportName(track)}))],
-        hosts.map((host) => [el('bdi', {}, host), ...all.map((track) => {
-          const one = tries.find((each) => each.host === host && each.kind === track.kind && each.port === track.port);
-          return one ? statusBadge(one.outcome?.open ? 'well' : 'stop', outcomeText(one)) : '–';
+      table(t('check.all'), [{name: t('check.relay')}, ...transports.map((transport) => ({name: transportName(transport)}))],
+        hosts.map((host) => [el('bdi', {}, host), ...transports.map((transport) => {
+          const attempt = attempts.find((each) => each.host === host && each.kind === transport.kind && each.port === transport.port);
+          return attempt ? statusBadge(attempt.outcome?.open ? 'well' : 'stop', outcomeText(attempt)) : '–';
         })])),
       el('p', {class: 'small soft'}, t('check.address', {address}))) : null);
 }
 
-/** @param {TransportResult} track */
-const line = (track) => el('li', {},
-  el('span', {}, el('b', {}, transportName(track)), el('span', {class: 'soft small what'}, t(`check.${track.kind}`))),
-  el('span', {class: 'small'}, track.is === 'open' ? statusBadge('well', t('check.open', {count: track.millis}))
-    : track.is === 'closed' ? statusBadge('stop', t('check.closed')) : statusBadge('rest', t('check.is.going'))),
-  svg('svg', {'aria-hidden': 'true'}, ...rail(track.is)));
+/** @param {TransportResult} transport */
+const line = (transport) => el('li', {},
+  el('span', {}, el('b', {}, transportName(transport)), el('span', {class: 'soft small what'}, t(`check.${transport.kind}`))),
+  el('span', {class: 'small'}, transport.state === 'open' ? statusBadge('well', t('check.open', {count: transport.millis}))
+    : transport.state === 'closed' ? statusBadge('stop', t('check.closed')) : statusBadge('rest', t('check.is.running'))),
+  svg('svg', {'aria-hidden': 'true'}, ...rail(transport.state)));
 
 /** @param {RangeResult} range */
 function rangeLine(range) {
@@ -129,14 +129,14 @@ function rangeLine(range) {
     svg('svg', {'aria-hidden': 'true'}, ...rail(state)));
 }
 
-/** @param {TransportResult['is'] | 'untested'} is */
-function rail(is) {
-  /** @param {Record<string, string | number>} how */
-  const piece = (how) => svg('line', {y1: 7, y2: 7, x1: 0, x2: '100%', ...how});
-  if (is === 'open') return [piece({})];
-  if (is === 'untested') return [piece({class: 'dim'})];
-  if (is === 'going') return [piece({class: 'dim'}), piece({class: 'going', pathLength: 100})];
-  return [piece({class: 'dim', x1: '46%'}), piece({x2: '45%'}), piece({class: 'end', x1: '45.3%', x2: '45.3%', y1: 0, y2: 14})];
+/** @param {TransportResult['state'] | 'untested'} state */
+function rail(state) {
+  /** @param {Record<string, string | number>} attributes */
+  const segment = (attributes) => svg('line', {y1: 7, y2: 7, x1: 0, x2: '100%', ...attributes});
+  if (state === 'open') return [segment({})];
+  if (state === 'untested') return [segment({class: 'dim'})];
+  if (state === 'going') return [segment({class: 'dim'}), segment({class: 'going', pathLength: 100})];
+  return [segment({class: 'dim', x1: '46%'}), segment({x2: '45%'}), segment({class: 'end', x1: '45.3%', x2: '45.3%', y1: 0, y2: 14})];
 }
 
 await loadTexts('/admin');

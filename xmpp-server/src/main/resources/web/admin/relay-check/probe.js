@@ -15,48 +15,48 @@ const MESSAGES = 5;
  * @param {string} url `turn:192.0.2.11:3478?transport=udp`
  * @param {string} username
  * @param {string} credential
- * @param {number} patience in seconds
+ * @param {number} timeoutSeconds in seconds
  * @param {AbortSignal} signal
  * @returns {Promise<Outcome>}
  */
-export async function probe(url, username, credential, patience, signal) {
+export async function probe(url, username, credential, timeoutSeconds, signal) {
   /** @type {RTCConfiguration} */
   const servers = {iceServers: [{urls: url, username, credential}], iceTransportPolicy: 'relay'};
   const caller = new RTCPeerConnection(servers), callee = new RTCPeerConnection(servers);
-  const seen = {candidate: false, refused: false, detail: ''};
-  const over = new Promise((resolve) => {
-    setTimeout(resolve, patience * 1000);
+  const observed = {candidate: false, refused: false, detail: ''};
+  const deadline = new Promise((resolve) => {
+    setTimeout(resolve, timeoutSeconds * 1000);
     signal.addEventListener('abort', resolve, {once: true});
   });
   try {
-    follow(caller, callee, seen);
-    follow(callee, caller, seen);
-    const millis = await Promise.race([talk(caller, callee), over.then(() => 0)]);
+    forwardCandidates(caller, callee, observed);
+    forwardCandidates(callee, caller, observed);
+    const millis = await Promise.race([measureRoundTrip(caller, callee), deadline.then(() => 0)]);
     if (millis) return {open: true, millis, cause: 'open', detail: ''};
-  } catch (failed) {
-    seen.detail ||= String(failed);
+  } catch (error) {
+    observed.detail ||= String(error);
   } finally {
     caller.close();
     callee.close();
   }
-  return {open: false, millis: 0, cause: seen.candidate ? 'lost' : seen.refused ? 'refused' : 'silent', detail: seen.detail};
+  return {open: false, millis: 0, cause: observed.candidate ? 'lost' : observed.refused ? 'refused' : 'silent', detail: observed.detail};
 }
 
 /**
  * @param {RTCPeerConnection} from
  * @param {RTCPeerConnection} to
- * @param {{candidate: boolean, refused: boolean, detail: string}} seen
+ * @param {{candidate: boolean, refused: boolean, detail: string}} observed
  */
-function follow(from, to, seen) {
+function forwardCandidates(from, to, observed) {
   from.addEventListener('icecandidate', ({candidate}) => {
-    if (candidate?.candidate) seen.candidate = true;
-    if (candidate) to.addIceCandidate(candidate).catch((failed) => { seen.detail = String(failed); });
+    if (candidate?.candidate) observed.candidate = true;
+    if (candidate) to.addIceCandidate(candidate).catch((error) => { observed.detail = String(error); });
   });
   from.addEventListener('icecandidateerror', (event) => {
     const {errorCode, errorText} = /** @type {RTCPeerConnectionIceErrorEvent} */ (event);
     // 701 means no response; codes below 700 come from the relay.
-    if (errorCode < 700) seen.refused = true;
-    seen.detail = `${errorCode} ${errorText}`.trim();
+    if (errorCode < 700) observed.refused = true;
+    observed.detail = `${errorCode} ${errorText}`.trim();
   });
 }
 
@@ -66,11 +66,11 @@ function follow(from, to, seen) {
  * @param {RTCPeerConnection} callee
  * @returns {Promise<number>}
  */
-async function talk(caller, callee) {
+async function measureRoundTrip(caller, callee) {
   const channel = caller.createDataChannel('check');
   callee.addEventListener('datachannel', ({channel: other}) => other.addEventListener('message', ({data}) => other.send(data)));
   /** @type {Promise<number>} */
-  const heard = new Promise((resolve) => {
+  const roundTrip = new Promise((resolve) => {
     let best = Infinity, sent = 0, at = 0;
     const next = () => { sent++; at = performance.now(); channel.send(`message ${sent}`); };
     channel.addEventListener('open', next);
@@ -84,5 +84,5 @@ async function talk(caller, callee) {
   await callee.setRemoteDescription(/** @type {RTCSessionDescription} */ (caller.localDescription));
   await callee.setLocalDescription(await callee.createAnswer());
   await caller.setRemoteDescription(/** @type {RTCSessionDescription} */ (callee.localDescription));
-  return heard;
+  return roundTrip;
 }

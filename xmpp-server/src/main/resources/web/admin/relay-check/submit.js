@@ -19,14 +19,14 @@ export async function isOutside(address) {
 
 /**
  * Reports the results. The cluster accepts them only from an administrator.
- * @param {import('./summary.js').Attempt[]} tries
+ * @param {import('./summary.js').Attempt[]} attempts
  * @param {import('./range.js').PortSample[]} samples
  * @param {string} address
  * @param {number} millis the duration of the check
  * @returns {Promise<Submission>}
  */
-export async function submit(tries, samples, address, millis) {
-  const listeners = tries.map(({host, kind, port, outcome}) => `${host} ${kind} ${port} ${outcome?.cause === 'silent' ? 'silent' : 'answered'}`);
+export async function submit(attempts, samples, address, millis) {
+  const listeners = attempts.map(({host, kind, port, outcome}) => `${host} ${kind} ${port} ${outcome?.cause === 'silent' ? 'silent' : 'answered'}`);
   const relayPorts = samples.map(({host, port, open}) => `${host} ${port} ${open ? 'open' : 'blocked'}`);
   const answer = await fetch('/api/relays/report', {method: 'POST', signal: AbortSignal.timeout(TIMEOUT_MILLIS),
     headers: {...HEADERS, 'content-type': 'application/json'}, body: JSON.stringify({address, millis: Math.round(millis), listeners, relayPorts})});

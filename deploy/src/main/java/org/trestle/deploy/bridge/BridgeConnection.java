@@ -108,9 +108,9 @@ final class BridgeConnection {
             run(next);
         } catch (IOException | XMLStreamException failure) {
             reason = describe(failure);
-        } catch (RuntimeException ours) {
+        } catch (RuntimeException e) {
             // The bridge reconnects, so that one stanza that it cannot handle does not stop it.
-            reason = "it could not go on: " + ours;
+            reason = "it could not go on: " + e;
         }
         boolean wasConnected = node != null;
         open = null;

@@ -41,20 +41,20 @@ final class FailoverDemo {
     boolean run() throws IOException, InterruptedException {
         try (BridgeTraffic traffic =
                         new BridgeTraffic(arguments.secrets(), arguments.nodes(), CONNECTIONS, this::event);
-                UserTraffic people = new UserTraffic(
+                UserTraffic users = new UserTraffic(
                         arguments.secrets("people"),
                         arguments.required("room"),
                         arguments.addresses("clients"),
                         this::event)) {
-            people.connect();
+            users.connect();
             traffic.connect();
-            if (!await(() -> people.isFullyConnected() && traffic.isFullyConnected())) {
+            if (!await(() -> users.isFullyConnected() && traffic.isFullyConnected())) {
                 System.out.println("FAILURE: not everybody can log in; is the cluster up?");
                 return false;
             }
             pause(500); // Wait until all users have joined the room.
-            people.resetCounts();
-            people.send(SEND_INTERVAL_MILLIS);
+            users.resetCounts();
+            users.send(SEND_INTERVAL_MILLIS);
             traffic.send(SEND_INTERVAL_MILLIS);
             traffic.exchanges().forEach(exchange -> exchange.mark(0));
             if (!await(() -> exchanging(traffic))) {
@@ -68,11 +68,11 @@ final class FailoverDemo {
                 System.out.println("FAILURE: no node says that it is the leader");
                 return false;
             }
-            return kill(traffic, people, before);
+            return kill(traffic, users, before);
         }
     }
 
-    private boolean kill(BridgeTraffic traffic, UserTraffic people, ReportedLeader before)
+    private boolean kill(BridgeTraffic traffic, UserTraffic users, ReportedLeader before)
             throws IOException, InterruptedException {
         boolean isLeader = !arguments.values().getOrDefault("victim", "leader").equals("other");
         Path victim = isLeader
@@ -91,45 +91,41 @@ final class FailoverDemo {
             elected[0] = System.nanoTime();
             return after[0] != null;
         });
-        boolean recovered = await(() -> exchanging(traffic)) && await(people::isFullyConnected);
+        boolean recovered = await(() -> exchanging(traffic)) && await(users::isFullyConnected);
         pause(1000);
         traffic.stopSending();
-        people.stopSending();
+        users.stopSending();
         writes.stop();
         pause(1500);
-        await(() -> all(traffic, people).allMatch(exchange -> exchange.lost() == 0));
+        await(() -> all(traffic, users).allMatch(exchange -> exchange.lost() == 0));
         events.add(new Event(
                 0,
                 isLeader
                         ? "kill -9 " + before.node() + ", the leader of term " + before.term()
                         : "kill -9 " + victim.getFileName() + "; " + before.node() + " leads"));
 
-        boolean consistent = print(traffic, people, found ? after[0] : null, elected[0], recovered);
+        boolean consistent = print(traffic, users, found ? after[0] : null, elected[0], recovered);
         String picture = arguments.values().get("picture");
         if (picture != null && isLeader && after[0] != null && recovered) {
             FailoverTimeline timeline = new FailoverTimeline(killed, before.node(), elected[0], after[0].node());
             Files.writeString(
                     Path.of(picture), timeline.draw(traffic.exchanges()).svg());
         }
-        boolean whole = Stream.of(traffic.exchanges(), people.direct(), people.inRoom())
+        boolean exactlyOnce = Stream.of(traffic.exchanges(), users.direct(), users.inRoom())
                 .allMatch(kind -> MessageFlow.sum(kind).isExactlyOnce());
-        if (!whole) {
+        if (!exactlyOnce) {
             System.out.println("FAILURE: not every stanza has arrived once and in order");
         }
         if (!consistent) {
             System.out.println(
                     "FAILURE: an acknowledged command was lost, or the nodes' states could not be shown to be equal");
         }
-        return found && recovered && whole && consistent;
+        return found && recovered && exactlyOnce && consistent;
     }
 
     /** Prints the report. Returns whether every acknowledged command survived and all nodes have the same state. */
     private boolean print(
-            BridgeTraffic traffic,
-            UserTraffic people,
-            @Nullable ReportedLeader after,
-            long elected,
-            boolean recovered) {
+            BridgeTraffic traffic, UserTraffic users, @Nullable ReportedLeader after, long elected, boolean recovered) {
 
         if (after != null) {
             events.add(new Event(millis(elected), after.node() + " is the leader of term " + after.term()));
@@ -148,7 +144,7 @@ final class FailoverDemo {
             System.out.println("not all bridges exchange stanzas again after 30 s");
         }
         MessageFlow.Totals bridges = MessageFlow.sum(traffic.exchanges());
-        MessageFlow.Totals persons = MessageFlow.sum(people.exchanges());
+        MessageFlow.Totals userTotals = MessageFlow.sum(users.exchanges());
         long resent = traffic.bridges().values().stream()
                 .mapToLong(Bridge::resentCount)
                 .sum();
@@ -159,18 +155,18 @@ final class FailoverDemo {
         System.out.println("  not confirmed, and sent again over the other connection: " + resent
                 + "; came again, and known by their ids: " + duplicates);
         System.out.println(
-                "from person to person: " + MessageFlow.sum(people.direct()).describe());
+                "from person to person: " + MessageFlow.sum(users.direct()).describe());
         System.out.println("in the room of these people: "
-                + MessageFlow.sum(people.inRoom()).describe());
-        all(traffic, people)
+                + MessageFlow.sum(users.inRoom()).describe());
+        all(traffic, users)
                 .filter(exchange -> exchange.lost() > 0)
                 .forEach(exchange -> System.out.println("  lost from " + exchange.lostNumbers()));
-        all(traffic, people)
+        all(traffic, users)
                 .filter(exchange -> exchange.outOfOrder() > 0)
                 .forEach(exchange -> System.out.println("  out of order or twice from " + exchange.lastDisorder()));
         System.out.printf(
                 "people who had to log in anew: %d; told that somebody has left the room: %d%n",
-                people.newLogins(), people.left());
+                users.newLogins(), users.left());
         int lostWrites = writes.lost();
         int[] differences = {-1};
         await(() -> (differences[0] = writes.differences()) >= 0);
@@ -189,20 +185,20 @@ final class FailoverDemo {
                 resent,
                 duplicates,
                 bridges.outOfOrder(),
-                persons.sent(),
-                persons.returned(),
-                persons.lost(),
-                persons.outOfOrder(),
-                people.newLogins(),
-                people.left(),
+                userTotals.sent(),
+                userTotals.returned(),
+                userTotals.lost(),
+                userTotals.outOfOrder(),
+                users.newLogins(),
+                users.left(),
                 writes.count(),
                 lostWrites,
                 differences[0]);
         return lostWrites == 0 && differences[0] == 0;
     }
 
-    private static Stream<MessageFlow> all(BridgeTraffic traffic, UserTraffic people) {
-        return Stream.concat(traffic.exchanges().stream(), people.exchanges().stream());
+    private static Stream<MessageFlow> all(BridgeTraffic traffic, UserTraffic users) {
+        return Stream.concat(traffic.exchanges().stream(), users.exchanges().stream());
     }
 
     private void event(String text) {

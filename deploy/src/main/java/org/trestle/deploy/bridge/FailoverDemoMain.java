@@ -9,8 +9,8 @@ public final class FailoverDemoMain {
     public static void main(String[] words) throws IOException, InterruptedException {
         try {
             System.exit(new FailoverDemo(Arguments.of(words, 0)).run() ? 0 : 1);
-        } catch (IllegalArgumentException wrong) {
-            System.err.println("failover demo: " + wrong.getMessage());
+        } catch (IllegalArgumentException e) {
+            System.err.println("failover demo: " + e.getMessage());
             System.exit(2);
         }
     }

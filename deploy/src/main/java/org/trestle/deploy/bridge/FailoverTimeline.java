@@ -31,7 +31,7 @@ record FailoverTimeline(long killed, String lost, long elected, String leader) {
         for (int lane = 0; lane < bridges.size(); lane++) {
             String bridge = bridges.get(lane);
             int y = TOP + lane * LANE + (LANE - MARK) / 2;
-            shapes.add(words(12, y + MARK - 4, bridge.substring(0, bridge.indexOf('.'))));
+            shapes.add(label(12, y + MARK - 4, bridge.substring(0, bridge.indexOf('.'))));
             int color = lane;
             exchanges.stream()
                     .filter(exchange -> exchange.to().equals(bridge))
@@ -43,17 +43,17 @@ record FailoverTimeline(long killed, String lost, long elected, String leader) {
         long election = millis(elected);
         shapes.add(new Picture.Stroke(x(0), TOP - 6, bottom - TOP + 12));
         shapes.add(new Picture.Stroke(x(election), TOP - 6, bottom - TOP + 12));
-        shapes.add(words(x(0) - 40, 18, "kill -9 " + lost + ", the leader"));
-        shapes.add(words(x(election) - 40, 34, leader + " leads after " + election + " ms"));
+        shapes.add(label(x(0) - 40, 18, "kill -9 " + lost + ", the leader"));
+        shapes.add(label(x(election) - 40, 34, leader + " leads after " + election + " ms"));
         for (int at = -BEFORE_MILLIS; at <= AFTER_MILLIS; at += 100) {
-            shapes.add(words(x(at) - 8, bottom + 20, at + (at == AFTER_MILLIS ? " ms" : "")));
+            shapes.add(label(x(at) - 8, bottom + 20, at + (at == AFTER_MILLIS ? " ms" : "")));
         }
         String title = "Call bridges receive stanzas while the leader is killed";
         return new Picture(title, LEFT + WIDTH + 34, bottom + 30, shapes);
     }
 
-    private static Picture.Text words(int x, int baseline, String words) {
-        return new Picture.Text(x, baseline, SIZE, false, false, words);
+    private static Picture.Text label(int x, int baseline, String text) {
+        return new Picture.Text(x, baseline, SIZE, false, false, text);
     }
 
     private long millis(long nanos) {

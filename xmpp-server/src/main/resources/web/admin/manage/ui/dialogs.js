@@ -74,10 +74,10 @@ export function detailsDialog(title, load, render) {
 export async function formDialog({title, parts, submit, run, success, renderResult, danger, confirmName}) {
   const {dialog, body, closed, closeButton} = open(title, '');
   const error = el('div', {class: 'load-status'});
-  const go = el('button', {class: `button ${danger ? 'danger' : 'main'}`, disabled: Boolean(confirmName)}, submit);
-  const cancel = button(t('sure.no'), () => dialog.close());
-  const name = confirmName && textField(t('sure.type', {name: confirmName}),
-    {dir: 'auto', oninput: (event) => { go.disabled = event.target.value.trim().normalize() !== confirmName.trim().normalize(); }});
+  const submitButton = el('button', {class: `button ${danger ? 'danger' : 'main'}`, disabled: Boolean(confirmName)}, submit);
+  const cancel = button(t('confirm.cancel'), () => dialog.close());
+  const name = confirmName && textField(t('confirm.type', {name: confirmName}),
+    {dir: 'auto', oninput: (event) => { submitButton.disabled = event.target.value.trim().normalize() !== confirmName.trim().normalize(); }});
   let busy = false;
   let result;
 
@@ -85,7 +85,7 @@ export async function formDialog({title, parts, submit, run, success, renderResu
   function setBusy(value) {
     busy = value;
     cancel.disabled = value;
-    go.setAttribute('aria-disabled', String(value));
+    submitButton.setAttribute('aria-disabled', String(value));
   }
 
   /** @param {Event} event */
@@ -105,16 +105,16 @@ export async function formDialog({title, parts, submit, run, success, renderResu
         toast(success);
       }
     } catch (failure) {
-      const notice = errorNotice(t('not-done'), failure, t('change.no-response'));
+      const notice = errorNotice(t('command-failed'), failure, t('change.no-response'));
       if (dialog.open) fill(error, notice);
       else messageDialog(title, notice);
-      go.scrollIntoView({block: 'nearest'});
+      submitButton.scrollIntoView({block: 'nearest'});
     }
     setBusy(false);
   }
 
   dialog.addEventListener('cancel', (event) => { if (busy) event.preventDefault(); });
-  fill(body, el('form', {onsubmit}, ...parts, name && name.element, error, el('div', {class: 'actions'}, go, cancel)));
+  fill(body, el('form', {onsubmit}, ...parts, name && name.element, error, el('div', {class: 'actions'}, submitButton, cancel)));
   dialog.showModal();
   await closed;
   return result;
@@ -141,6 +141,6 @@ export async function runNow(success, command, fields) {
     if (notes.length) await messageDialog(success, warnings(notes));
     else toast(success);
   } catch (failure) {
-    await messageDialog(t('command.failed'), errorNotice(t('not-done'), failure, t('change.no-response')));
+    await messageDialog(t('command.failed'), errorNotice(t('command-failed'), failure, t('change.no-response')));
   }
 }

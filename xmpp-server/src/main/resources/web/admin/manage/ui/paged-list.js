@@ -81,7 +81,7 @@ export function pagedList({signal, params, filters = [], load, byCursor, table, 
 
   function restart() {
     clearTimeout(typing);
-    return go(0, []);
+    return goToPage(0, []);
   }
 
   /**
@@ -89,7 +89,7 @@ export function pagedList({signal, params, filters = [], load, byCursor, table, 
    * @param {string[]} newCursors
    * @returns {Promise<void>}
    */
-  function go(newOffset, newCursors) {
+  function goToPage(newOffset, newCursors) {
     offset = newOffset;
     cursors = newCursors;
     if (params && !signal.aborted) {
@@ -150,9 +150,9 @@ export function pagedList({signal, params, filters = [], load, byCursor, table, 
     return el('nav', {class: 'pager', 'aria-label': t('page.of', {list: table.label})}, el('span', {class: 'soft small'}, range),
       el('div', {class: 'actions'},
         step('first', t('page.first'), hasPrevious, restart),
-        step('previous', t('page.previous'), hasPrevious, () => go(Math.max(0, page.offset - limit), visited.slice(0, -1))),
-        step('next', t('page.next'), hasNext, () => go(page.offset + limit, page.next ? [...visited, page.next] : [])),
-        !byCursor && step('last', t('page.last'), hasNext, () => go(lastOffset(page), []))));
+        step('previous', t('page.previous'), hasPrevious, () => goToPage(Math.max(0, page.offset - limit), visited.slice(0, -1))),
+        step('next', t('page.next'), hasNext, () => goToPage(page.offset + limit, page.next ? [...visited, page.next] : [])),
+        !byCursor && step('last', t('page.last'), hasNext, () => goToPage(lastOffset(page), []))));
   }
 
   const toolbar = controls.length > 0 && el('form', {class: 'toolbar field', role: 'search', onsubmit: (/** @type {Event} */ event) => {
