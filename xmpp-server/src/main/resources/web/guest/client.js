@@ -19,8 +19,8 @@ const SERVER_SPECIFIC_ERRORS = ['temporary-auth-failure', 'system-shutdown', 'se
   'connection-timeout', 'internal-server-error', 'aborted'];
 
 /**
- * Emits `presence`, `message` and `iq` with an element, `disconnected` on disconnect, `resumed` on resumption, `replaced` when a new session replaces the old
- * one, and `ended` when reconnecting has failed.
+ * Emits `presence`, `message` and `iq` with an element, `disconnected` when the connection is lost, `resumed` on resumption,
+ * `replaced` when a new session replaces the old one, and `ended` when reconnecting has failed.
  */
 export class Client extends EventTarget {
   /** @type {Stream | null} */
@@ -89,7 +89,7 @@ export class Client extends EventTarget {
     try {
       await stream.logIn(this.user, this.password);
       const resumed = this.#resumptionId ? await stream.exchange(xml('resume', MANAGEMENT, {previd: this.#resumptionId, h: this.#received})) : null;
-      if (this.#closed) throw new Error('left');
+      if (this.#closed) throw new Error('the client was closed');
       this.#stream = stream;
       if (resumed?.localName === 'resumed') {
         this.#acknowledge(resumed);
@@ -109,7 +109,7 @@ export class Client extends EventTarget {
     this.#resumptionId = '';
     this.#counting = false;
     this.#sent = [];
-    for (const each of this.#pendingRequests.values()) each.reject(new Error('lost'));
+    for (const each of this.#pendingRequests.values()) each.reject(new Error('the session could not be resumed'));
     await this.sendIq('set', '', xml('bind', BIND));
     this.#counting = true;
     const enabled = await stream.exchange(xml('enable', MANAGEMENT, {resume: 'true', max: RESUMPTION_SECONDS}));

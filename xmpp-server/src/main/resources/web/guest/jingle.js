@@ -87,7 +87,7 @@ function transport(attribute) {
  */
 function tokenAttribute(of, name) {
   const value = of.getAttribute(name) ?? '';
-  if (value && !SDP_TOKEN.test(value)) throw new Error(`${name} is no word`);
+  if (value && !SDP_TOKEN.test(value)) throw new Error(`the attribute ${name} is not a valid SDP token`);
   return value;
 }
 
@@ -99,7 +99,7 @@ export function toSdp(jingle, initiates) {
   const contents = [...jingle.children].filter((each) => each.localName === 'content');
   const lines = ['v=0', 'o=- 1 2 IN IP4 127.0.0.1', 's=-', 't=0 0', `a=group:BUNDLE ${contents.map((each) => tokenAttribute(each, 'name')).join(' ')}`, 'a=ice-options:trickle'];
   for (const each of contents) lines.push(...section(each, initiates));
-  if (!lines.every((line) => SDP_LINE.test(line))) throw new Error('a line has signs that no description has');
+  if (!lines.every((line) => SDP_LINE.test(line))) throw new Error('the session description contains invalid characters');
   return `${lines.join('\r\n')}\r\n`;
 }
 

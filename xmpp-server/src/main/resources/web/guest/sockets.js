@@ -24,7 +24,7 @@ export function openFirst(hosts, timeoutMillis) {
       clearTimeout(timeout);
       for (const other of sockets) if (other !== socket) other.close();
       if (socket) resolve({socket, host: hosts[sockets.indexOf(socket)]});
-      else reject(new Error('closed'));
+      else reject(new Error('no server accepted the connection'));
     };
     const timeout = setTimeout(() => finish(null), timeoutMillis);
 

@@ -38,7 +38,7 @@ export class XmppError extends Error {
  */
 export function withTimeout(promise) {
   return new Promise((resolve, reject) => {
-    const timer = setTimeout(() => reject(new Error('no answer')), TIMEOUT_MILLIS);
+    const timer = setTimeout(() => reject(new Error('the request timed out')), TIMEOUT_MILLIS);
     promise.then(resolve, reject).finally(() => clearTimeout(timer));
   });
 }
@@ -109,7 +109,7 @@ export class Stream {
     const {ended} = this;
     this.ended = () => undefined;
     this.socket.close();
-    this.#next?.reject(new Error('closed'));
+    this.#next?.reject(new Error('the connection was closed'));
     ended();
   }
 

@@ -29,7 +29,7 @@ record CallTimeline(CallRecord record) {
         shapes.add(new Picture.Bar(LEFT, 12, 3, 12, RESUMED));
         shapes.add(label(LEFT + 8, 22, "the session resumes on another node"));
         shapes.add(new Picture.Bar(LEFT + 280, 12, 3, 12, RELAY));
-        shapes.add(label(LEFT + 288, 22, "another relay is taken"));
+        shapes.add(label(LEFT + 288, 22, "the media switches to another relay"));
         int top = TOP;
         for (Kill kill : kills) {
             shapes.add(label(x(0) + 8, top + 14, "kill -9 " + kill.node()));
@@ -45,10 +45,7 @@ record CallTimeline(CallRecord record) {
             shapes.add(label(x(at) - 8, top + 12, at + (at == AFTER_MILLIS ? " ms" : "")));
         }
         return new Picture(
-                "Sound and picture of two guests in a call while nodes are killed",
-                LEFT + WIDTH + 44,
-                top + 22,
-                shapes);
+                "Audio and video of two guests in a call while nodes are killed", LEFT + WIDTH + 44, top + 22, shapes);
     }
 
     private void lane(List<Picture.Shape> shapes, Kill kill, String guest, int top) {

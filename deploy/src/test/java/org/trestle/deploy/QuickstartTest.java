@@ -85,7 +85,7 @@ final class QuickstartTest {
         BufferedReader out = quickstart.inputReader(UTF_8);
         StringBuilder output = new StringBuilder();
         String line = out.readLine();
-        while (line != null && !line.startsWith("Ctrl-C ends")) {
+        while (line != null && !line.startsWith("Press Ctrl-C")) {
             output.append(line).append('\n');
             line = out.readLine();
         }

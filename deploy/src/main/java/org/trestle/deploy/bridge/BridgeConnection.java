@@ -110,7 +110,7 @@ final class BridgeConnection {
             reason = describe(failure);
         } catch (RuntimeException e) {
             // The bridge reconnects, so that one stanza that it cannot handle does not stop it.
-            reason = "it could not go on: " + e;
+            reason = "internal error: " + e;
         }
         boolean wasConnected = node != null;
         open = null;
@@ -172,7 +172,7 @@ final class BridgeConnection {
             // Skip the XML declaration and white space.
         }
         if (in.getLocalName().equals("error")) {
-            throw new IOException("the node refused: " + firstChild(in));
+            throw new IOException("the node refused the handshake: " + firstChild(in));
         }
         if (!in.getLocalName().equals(name)) {
             throw new IOException("expected <" + name + ">, got <" + in.getLocalName() + ">");

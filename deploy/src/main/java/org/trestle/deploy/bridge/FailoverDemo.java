@@ -49,7 +49,8 @@ final class FailoverDemo {
             users.connect();
             traffic.connect();
             if (!await(() -> users.isFullyConnected() && traffic.isFullyConnected())) {
-                System.out.println("FAILURE: not everybody can log in; is the cluster up?");
+                System.out.println(
+                        "FAILURE: not all users and call bridges could log in; check that the cluster is running");
                 return false;
             }
             pause(500); // Wait until all users have joined the room.
@@ -58,14 +59,15 @@ final class FailoverDemo {
             traffic.send(SEND_INTERVAL_MILLIS);
             traffic.exchanges().forEach(exchange -> exchange.mark(0));
             if (!await(() -> exchanging(traffic))) {
-                System.out.println("FAILURE: the bridges do not exchange stanzas; is the cluster up?");
+                System.out.println(
+                        "FAILURE: the call bridges cannot exchange stanzas; check that the cluster is running");
                 return false;
             }
             writes.start();
             pause(2000);
             ReportedLeader before = leader(null);
             if (before == null) {
-                System.out.println("FAILURE: no node says that it is the leader");
+                System.out.println("FAILURE: the cluster has no leader");
                 return false;
             }
             return kill(traffic, users, before);
@@ -80,7 +82,8 @@ final class FailoverDemo {
                 : directories.get((directories.indexOf(before.directory()) + 1) % directories.size());
         long pid = Long.parseLong(Files.readString(victim.resolve("pid")).trim());
         ProcessHandle process = ProcessHandle.of(pid)
-                .orElseThrow(() -> new IllegalArgumentException("no process " + pid + ", named in " + victim));
+                .orElseThrow(() -> new IllegalArgumentException(
+                        "process " + pid + " of the node in " + victim + " is not running"));
         killed = System.nanoTime();
         process.destroyForcibly();
         traffic.exchanges().forEach(exchange -> exchange.mark(killed));
@@ -102,7 +105,7 @@ final class FailoverDemo {
                 0,
                 isLeader
                         ? "kill -9 " + before.node() + ", the leader of term " + before.term()
-                        : "kill -9 " + victim.getFileName() + "; " + before.node() + " leads"));
+                        : "kill -9 " + victim.getFileName() + ", a follower; the leader is " + before.node()));
 
         boolean consistent = print(traffic, users, found ? after[0] : null, elected[0], recovered);
         String picture = arguments.values().get("picture");
@@ -114,11 +117,11 @@ final class FailoverDemo {
         boolean exactlyOnce = Stream.of(traffic.exchanges(), users.direct(), users.inRoom())
                 .allMatch(kind -> MessageFlow.sum(kind).isExactlyOnce());
         if (!exactlyOnce) {
-            System.out.println("FAILURE: not every stanza has arrived once and in order");
+            System.out.println("FAILURE: not every stanza was delivered exactly once and in order");
         }
         if (!consistent) {
             System.out.println(
-                    "FAILURE: an acknowledged command was lost, or the nodes' states could not be shown to be equal");
+                    "FAILURE: an acknowledged command was lost, or the nodes' states could not be verified as identical");
         }
         return found && recovered && exactlyOnce && consistent;
     }
@@ -135,13 +138,13 @@ final class FailoverDemo {
             last = Math.max(last, exchange.firstAfterMark());
         }
         if (recovered) {
-            events.add(new Event(millis(last), "every bridge exchanges stanzas with every other again"));
+            events.add(new Event(millis(last), "traffic between all call bridges has resumed"));
         }
         events.stream()
                 .sorted(Comparator.comparingLong(Event::millis))
                 .forEach(event -> System.out.printf("%7d ms  %s%n", event.millis(), event.text()));
         if (!recovered) {
-            System.out.println("not all bridges exchange stanzas again after 30 s");
+            System.out.println("traffic between the call bridges did not fully resume within 30 s");
         }
         MessageFlow.Totals bridges = MessageFlow.sum(traffic.exchanges());
         MessageFlow.Totals userTotals = MessageFlow.sum(users.exchanges());
@@ -152,20 +155,18 @@ final class FailoverDemo {
                 .mapToLong(Bridge::duplicateCount)
                 .sum();
         System.out.println("between call bridges: " + bridges.describe());
-        System.out.println("  not confirmed, and sent again over the other connection: " + resent
-                + "; came again, and known by their ids: " + duplicates);
-        System.out.println(
-                "from person to person: " + MessageFlow.sum(users.direct()).describe());
-        System.out.println("in the room of these people: "
-                + MessageFlow.sum(users.inRoom()).describe());
+        System.out.println("  unacknowledged stanzas resent on the other connection: " + resent
+                + "; duplicates detected by ID: " + duplicates);
+        System.out.println("direct messages: " + MessageFlow.sum(users.direct()).describe());
+        System.out.println("room messages: " + MessageFlow.sum(users.inRoom()).describe());
         all(traffic, users)
                 .filter(exchange -> exchange.lost() > 0)
                 .forEach(exchange -> System.out.println("  lost from " + exchange.lostNumbers()));
         all(traffic, users)
                 .filter(exchange -> exchange.outOfOrder() > 0)
-                .forEach(exchange -> System.out.println("  out of order or twice from " + exchange.lastDisorder()));
+                .forEach(exchange -> System.out.println("  reordered or duplicated from " + exchange.lastDisorder()));
         System.out.printf(
-                "people who had to log in anew: %d; told that somebody has left the room: %d%n",
+                "new logins instead of session resumptions: %d; room departure notifications: %d%n",
                 users.newLogins(), users.left());
         int lostWrites = writes.lost();
         int[] differences = {-1};

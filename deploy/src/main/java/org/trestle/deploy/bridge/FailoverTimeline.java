@@ -44,7 +44,7 @@ record FailoverTimeline(long killed, String lost, long elected, String leader) {
         shapes.add(new Picture.Stroke(x(0), TOP - 6, bottom - TOP + 12));
         shapes.add(new Picture.Stroke(x(election), TOP - 6, bottom - TOP + 12));
         shapes.add(label(x(0) - 40, 18, "kill -9 " + lost + ", the leader"));
-        shapes.add(label(x(election) - 40, 34, leader + " leads after " + election + " ms"));
+        shapes.add(label(x(election) - 40, 34, leader + " elected after " + election + " ms"));
         for (int at = -BEFORE_MILLIS; at <= AFTER_MILLIS; at += 100) {
             shapes.add(label(x(at) - 8, bottom + 20, at + (at == AFTER_MILLIS ? " ms" : "")));
         }

@@ -172,8 +172,8 @@ public final class MessageFlow {
         }
 
         String describe() {
-            return "sent " + sent + ", delivered " + delivered + ", returned to their sender " + returned + ", lost "
-                    + lost + ", out of order or twice " + outOfOrder;
+            return "sent " + sent + ", delivered " + delivered + ", bounced " + returned + ", lost " + lost
+                    + ", reordered or duplicated " + outOfOrder;
         }
     }
 

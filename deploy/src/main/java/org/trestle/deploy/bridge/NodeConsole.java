@@ -58,7 +58,7 @@ final class NodeConsole {
             int type = in.readByte();
             int length = in.readInt();
             if (length < 0 || length > MAX_FRAME_BYTES) {
-                throw new IOException("not the console: a frame of " + length + " bytes");
+                throw new IOException("invalid console response: a frame of " + length + " bytes");
             }
             byte[] content = in.readNBytes(length);
             if (type == 'x') {

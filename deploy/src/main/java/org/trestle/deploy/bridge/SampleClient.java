@@ -241,7 +241,7 @@ final class SampleClient {
                 return in;
             }
         }
-        throw new IOException("the node has ended the stream");
+        throw new IOException("the node closed the stream");
     }
 
     private static ReceivedStanza next(XMLStreamReader in) throws XMLStreamException {
@@ -281,7 +281,7 @@ final class SampleClient {
                 "<iq type='set' id='bind'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'><resource>call</resource></bind></iq>"
                         + "<enable xmlns='" + MANAGEMENT + "' resume='true'/>");
         if (!"result".equals(next(in).attribute("type"))) {
-            throw new IOException("the node binds no resource now");
+            throw new IOException("the node refused to bind a resource");
         }
         ReceivedStanza answer = next(in);
         while (!answer.name().equals("enabled")) {
