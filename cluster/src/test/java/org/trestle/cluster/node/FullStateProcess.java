@@ -25,6 +25,7 @@ final class FullStateProcess {
 
     private static final int ACCOUNT_BYTES = 300;
     private static final int MESSAGE_BYTES = 190_000;
+    private static final int REWRITES = 100;
 
     private FullStateProcess() {}
 
@@ -111,10 +112,16 @@ final class FullStateProcess {
         LoopbackCluster.await(tables.commit(Change.of()
                 .put("users", "user1@trestle.test", new byte[ACCOUNT_BYTES + 50])
                 .build()));
-        LoopbackCluster.await(tables.commit(
-                Change.of().delete("of-account.offline", "user0@trestle.test/0").build()));
-        require(kept(message(tables, 0)), "there was no room after a message was deleted");
-        nodes.until(() -> snapshot(data) ? "" : "no snapshot yet");
+        // An earlier snapshot may hold only a part of the state. Filling further log segments makes the node write a
+        // complete one.
+        for (int i = 0; i < REWRITES; i++) {
+            LoopbackCluster.await(tables.commit(Change.of()
+                    .delete("of-account.offline", "user0@trestle.test/0")
+                    .build()));
+            require(kept(message(tables, 0)), "there was no room after a message was deleted");
+        }
+        long completeBytes = (long) (kept - 1) * MESSAGE_BYTES + (long) ACCOUNTS * ACCOUNT_BYTES;
+        nodes.until(() -> hasSnapshot(data, completeBytes) ? "" : "no snapshot of the full state yet");
     }
 
     private static CompletionStage<Tables.Outcome> message(Tables tables, int number) {
@@ -133,10 +140,13 @@ final class FullStateProcess {
     }
 
     /** Returns whether a snapshot exists and the log before it has been deleted. */
-    private static boolean snapshot(Path data) {
+    private static boolean hasSnapshot(Path data, long minBytes) {
         try (Stream<Path> files = Files.walk(data)) {
-            var names = files.map(file -> String.valueOf(file.getFileName())).toList();
-            return names.stream().anyMatch(name -> name.endsWith(".snapshot")) && !names.contains("raft-1.log");
+            List<Path> all = files.toList();
+            return all.stream().noneMatch(file -> file.endsWith("raft-1.log"))
+                    && all.stream()
+                            .anyMatch(file -> file.toString().endsWith(".snapshot")
+                                    && file.toFile().length() >= minBytes);
         } catch (IOException | java.io.UncheckedIOException changing) {
             return false;
         }
