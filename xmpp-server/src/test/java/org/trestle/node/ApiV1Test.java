@@ -229,8 +229,10 @@ final class ApiV1Test {
         assertTrue(
                 remedies.get(0).startsWith("xmppClusterQuorumLost: start the nodes that are down"),
                 remedies.toString());
-        assertTrue(remedies.contains(
-                "xmppClusterPeerMissing: start it; if it is permanently lost, run \"xmpp cluster remove xmpp3\""));
+        assertTrue(
+                remedies.contains(
+                        "xmppClusterPeerMissing: start it on 10.61.7.3: \"systemctl start trestle\"; if it is running, open TCP port 5290 between the nodes"),
+                remedies::toString);
     }
 
     @Test

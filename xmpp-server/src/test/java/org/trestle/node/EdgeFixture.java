@@ -48,6 +48,9 @@ final class EdgeFixture implements AutoCloseable {
         node = Node.start(NodeOptions.load(file, null));
         TestEdge.eventually(
                 "the node serves", () -> output("xmpp cluster status").contains("STANDALONE"));
+        // The doctor must not ask this host's resolver. Nothing listens on this port, so its DNS checks are "not
+        // verified".
+        run("dns add forwardzone . " + address + ":19053");
         run("xmpp domain example.com");
         run("xmpp user add alice@example.com --password-file secret");
         run("xmpp user add root@example.com --admin --password-file secret");
