@@ -129,6 +129,12 @@ final class OutsideDiagnosisIT {
     @Test
     @Order(5)
     void theJoinNameLeadsElsewhere() throws Exception {
+        // This node got a new ID when it joined, and has not been restarted since.
+        site.internalZone.publish(replaced(site.internalRecords(), "^(join.* A ).*", "$1" + network.privateAddress(2)));
+        node.command("dns", "flush");
+        String report = doctor().text();
+        assertFalse(report.contains("is not this cluster"), report);
+
         String elsewhere = network.testAddressOutside();
         site.internalZone.publish(replaced(site.internalRecords(), "^(join.* A ).*", "$1" + elsewhere));
         node.command("dns", "flush");

@@ -36,7 +36,8 @@ public final class EvidenceRoute implements JsonRoute {
      * reports do not.
      */
     public HttpRoute identityRoute() {
-        return new IdentityRoute(EvidenceStore.identity(store.parts().cluster().self()));
+        return new IdentityRoute(
+                () -> EvidenceStore.identity(store.parts().cluster().self()));
     }
 
     /** Returns whether a check from this address counts as evidence from outside. */

@@ -2,6 +2,7 @@ package org.trestle.node.diagnostics.reachability;
 
 import io.netty.handler.codec.http.HttpResponseStatus;
 import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
 import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
@@ -9,8 +10,8 @@ import org.trestle.node.diagnostics.outside.JoinNameCheck;
 import org.trestle.node.web.body.JsonResponses;
 import org.trestle.node.web.body.JsonRoute;
 
-/** Lets the doctor and the outside probe verify that a name leads to this cluster. */
-record IdentityRoute(String identity) implements JsonRoute {
+/** Lets the doctor and the outside probe verify that a name leads to this cluster. The identity changes when the node joins one. */
+record IdentityRoute(Supplier<String> identity) implements JsonRoute {
     @Override
     public boolean serves(String path) {
         return path.equals(JoinNameCheck.IDENTITY_PATH);
@@ -20,7 +21,8 @@ record IdentityRoute(String identity) implements JsonRoute {
     public CompletionStage<HttpAnswer> answer(HttpRequest request) {
         return HttpRoute.now(
                 request.method().equals("GET")
-                        ? JsonResponses.of(HttpResponseStatus.OK, json -> json.writeStringField("identity", identity))
+                        ? JsonResponses.of(
+                                HttpResponseStatus.OK, json -> json.writeStringField("identity", identity.get()))
                         : JsonResponses.wrongMethod(request.method(), "GET"));
     }
 }
