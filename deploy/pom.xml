@@ -253,7 +253,8 @@
         <artifactId>maven-failsafe-plugin</artifactId>
         <configuration>
           <forkCount>${it.forks}</forkCount>
-          <excludedGroups>${it.excludedGroups}</excludedGroups>
+          <!-- A test that -Dit.test selects belongs to only one of the two executions. -->
+          <failIfNoSpecifiedTests>false</failIfNoSpecifiedTests>
           <runOrder>alphabetical</runOrder>
           <argLine>-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djava.net.preferIPv4Stack=true</argLine>
           <trimStackTrace>false</trimStackTrace>
@@ -265,11 +266,27 @@
           </systemPropertyVariables>
         </configuration>
         <executions>
+          <!-- Chromium aborts its requests when an address of its host changes, as happens when a test attaches a network of
+               namespaces. The tests with a browser in the host's namespace therefore run apart from the others. -->
+          <execution>
+            <id>browser</id>
+            <goals>
+              <goal>integration-test</goal>
+              <goal>verify</goal>
+            </goals>
+            <configuration>
+              <groups>browser</groups>
+              <summaryFile>${project.build.directory}/failsafe-reports/failsafe-summary-browser.xml</summaryFile>
+            </configuration>
+          </execution>
           <execution>
             <goals>
               <goal>integration-test</goal>
               <goal>verify</goal>
             </goals>
+            <configuration>
+              <excludedGroups>browser,${it.excludedGroups}</excludedGroups>
+            </configuration>
           </execution>
         </executions>
       </plugin>

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
  * {@code -Dtrestle.kills=N} sets the number of node kills.
  */
 @Timeout(1200)
+@Tag("browser")
 final class CallsIT {
     private static final String MEASURED = System.getProperty("trestle.measured");
 

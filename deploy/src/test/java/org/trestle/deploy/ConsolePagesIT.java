@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import org.jivesoftware.smack.sasl.SASLErrorException;
 import org.jivesoftware.smackx.muc.MultiUserChatManager;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -21,6 +22,7 @@ import org.jxmpp.jid.parts.Resourcepart;
  * effects.
  */
 @Timeout(900)
+@Tag("browser")
 final class ConsolePagesIT {
     private static final String PASSWORD = "operator's password";
     private static final String MARKUP = "<img src=x onerror=alert(1)>";

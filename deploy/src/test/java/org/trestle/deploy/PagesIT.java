@@ -8,11 +8,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /** The administrators' pages in Chromium; the steps are in {@code src/test/javascript/pages.mjs}. */
 @Timeout(900)
+@Tag("browser")
 final class PagesIT {
     private static final String PASSWORD = "admin's password";
 

@@ -234,6 +234,9 @@ final class TestClient implements AutoCloseable {
 
     @Override
     public void close() {
+        // Smack waits this long for the closing tag, which never arrives if the server has just ended the stream
+        // itself.
+        connection.setReplyTimeout(2_000);
         connection.disconnect();
     }
 

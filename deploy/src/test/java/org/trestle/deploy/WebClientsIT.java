@@ -12,6 +12,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -21,6 +22,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * deployments, the pages have a different origin than the node.
  */
 @Timeout(300)
+@Tag("browser")
 final class WebClientsIT {
     private static final Path SCRIPTS = Path.of("src/test/javascript").toAbsolutePath();
     private static final String PASSWORD = "alice's password";

@@ -6,6 +6,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -14,6 +15,7 @@ import org.junit.jupiter.params.provider.CsvSource;
  * Two browser peers, restricted to relay candidates, exchange audio, video and data through the relay. The page is
  * {@code src/test/resources/webrtc.html}.
  */
+@Tag("browser")
 final class WebRtcIT {
     @TempDir
     static Path directory;
