@@ -276,6 +276,8 @@
             </goals>
             <configuration>
               <groups>browser</groups>
+              <!-- Several browsers starve each other on two cores, and take longer than one after another. -->
+              <forkCount>1</forkCount>
               <summaryFile>${project.build.directory}/failsafe-reports/failsafe-summary-browser.xml</summaryFile>
             </configuration>
           </execution>
