@@ -85,7 +85,7 @@ final class AtomixLogGuardsTest {
             Node cut = nodes.follower();
             LogCluster.submit(cut, "before-", 1);
             nodes.hub.isolate(cut.id, nodes.ids());
-            cut.log().submit(LogCluster.bytes("under way"));
+            cut.log().submit(LogCluster.bytes("in flight"));
             nodes.pause(Duration.ofMillis(100));
             CompletableFuture<byte[]> first =
                     cut.log().submit(LogCluster.bytes("first")).toCompletableFuture();

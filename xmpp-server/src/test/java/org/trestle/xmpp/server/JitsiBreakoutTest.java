@@ -253,18 +253,18 @@ final class JitsiBreakoutTest {
     @Test
     void listIsResentOnlyForRelevantPresenceChanges() throws Exception {
         opened("Group 1");
-        String his = ROOM + "/" + nick(bob);
+        String bobJid = ROOM + "/" + nick(bob);
         Presence named = Presence.of(
                 Presence.Type.AVAILABLE,
                 null,
-                Jid.of(his),
+                Jid.of(bobJid),
                 Element.of("nick", Jitsi.NICK).text("Robert").build());
         bob.send(named);
-        until(carol, his);
+        until(carol, bobJid);
         Map<?, ?> participants = (Map<?, ?>) ((Map<?, ?>) rooms(carol).get("standup")).get("participants");
-        assertEquals("Robert", ((Map<?, ?>) participants.get(his)).get("displayName"));
+        assertEquals("Robert", ((Map<?, ?>) participants.get(bobJid)).get("displayName"));
         bob.send(named);
-        until(carol, his);
+        until(carol, bobJid);
         meet.cluster.settle();
         meet.cluster.timers.advance(Duration.ofSeconds(1));
         carol.expectNothing();

@@ -14,7 +14,7 @@ import org.trestle.auth.csv.TextDecoder;
 
 /**
  * The public keys in a file. The parser also decides what may be a shared secret: anything that resembles a public key
- * is either read as one or refused, because whoever knows the secret can sign tokens.
+ * is either read as one or refused, because anyone with the secret can sign tokens.
  */
 public record SigningKeys(List<SigningKey> keys) {
     public static final int MAX_FILE_BYTES = 256 << 10;
