@@ -54,6 +54,7 @@
     <prometheus.version>1.10.0</prometheus.version>
     <scram.version>3.4</scram.version>
     <slf4j.version>2.0.20</slf4j.version>
+    <sqlite.version>3.55.0.0</sqlite.version>
     <sshd.version>2.20.1</sshd.version>
     <smack.version>4.5.0-beta5</smack.version>
 
@@ -302,6 +303,44 @@
         </exclusions>
       </dependency>
       <dependency>
+        <groupId>org.xerial</groupId>
+        <artifactId>sqlite-jdbc</artifactId>
+        <version>${sqlite.version}</version>
+        <classifier>without-natives</classifier>
+      </dependency>
+      <dependency>
+        <groupId>org.xerial</groupId>
+        <artifactId>sqlite-jdbc</artifactId>
+        <version>${sqlite.version}</version>
+        <classifier>natives-linux</classifier>
+      </dependency>
+      <dependency>
+        <groupId>org.postgresql</groupId>
+        <artifactId>postgresql</artifactId>
+        <version>42.7.15</version>
+        <exclusions>
+          <exclusion>
+            <groupId>org.checkerframework</groupId>
+            <artifactId>checker-qual</artifactId>
+          </exclusion>
+        </exclusions>
+      </dependency>
+      <dependency>
+        <groupId>com.zaxxer</groupId>
+        <artifactId>HikariCP</artifactId>
+        <version>7.1.0</version>
+      </dependency>
+      <dependency>
+        <groupId>com.github.davidmoten</groupId>
+        <artifactId>aws-lightweight-client-java</artifactId>
+        <version>0.1.24</version>
+      </dependency>
+      <dependency>
+        <groupId>com.unboundid</groupId>
+        <artifactId>unboundid-ldapsdk</artifactId>
+        <version>7.0.7</version>
+      </dependency>
+      <dependency>
         <groupId>com.tngtech.archunit</groupId>
         <artifactId>archunit</artifactId>
         <version>${archunit.version}</version>
@@ -334,6 +373,11 @@
       <dependency>
         <groupId>org.igniterealtime.smack</groupId>
         <artifactId>smack-integration-test</artifactId>
+        <version>${smack.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.igniterealtime.smack</groupId>
+        <artifactId>smack-omemo-signal</artifactId>
         <version>${smack.version}</version>
       </dependency>
     </dependencies>

@@ -56,6 +56,11 @@
       <artifactId>smack-integration-test</artifactId>
       <scope>test</scope>
     </dependency>
+    <dependency>
+      <groupId>org.igniterealtime.smack</groupId>
+      <artifactId>smack-omemo-signal</artifactId>
+      <scope>test</scope>
+    </dependency>
   </dependencies>
 
   <build>
