@@ -114,7 +114,7 @@ final class AccountImport {
     private boolean hasPassword(Row row, String password) {
         ScramKeys keys = AlternatePasswordKeys.with(AccountRow.decode(row).keys(), tables, row.key());
         boolean hasAllForms = keys.alternate() != null || SaslPrep.of(password).equals(password);
-        return hasAllForms && KeyDerivation.matchesNow(keys.sha1(), password);
+        return keys.isComplete() && hasAllForms && KeyDerivation.matchesNow(keys.sha1(), password);
     }
 
     private CompletionStage<Void> commit(Batch batch, int attempt) {

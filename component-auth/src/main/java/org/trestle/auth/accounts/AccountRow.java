@@ -8,21 +8,35 @@ import org.trestle.cluster.api.UnreadableException;
 /** An account's row in the table {@code users}: one byte of flags, followed by the SCRAM keys. */
 record AccountRow(boolean admin, ScramKeys keys) {
     private static final ByteFormat FORMAT = new ByteFormat(2);
+
+    /** The format of an account that lacks some keys. Only members of feature level 5 can read it. */
+    private static final ByteFormat SUBSET_FORMAT = new ByteFormat(3);
+
     private static final int ADMIN = 1;
 
+    /** Returns whether a row lacks the key of a hash function, without decoding it. */
+    static boolean lacksKeys(Row row) {
+        return row.value().length > 0 && row.value()[0] == SUBSET_FORMAT.version();
+    }
+
     byte[] encode() {
-        return FORMAT.write(out -> {
+        return (keys.isComplete() ? FORMAT : SUBSET_FORMAT).write(out -> {
             out.writeByte(admin ? ADMIN : 0);
-            keys.encode(out);
+            if (keys.isComplete()) {
+                keys.encode(out);
+            } else {
+                keys.encodeSubset(out);
+            }
         });
     }
 
     /** Decodes a row. Throws {@link IllegalStateException} if it is corrupt or has a newer version. */
     static AccountRow decode(Row row) {
         try {
-            return FORMAT.read(row.value(), in -> {
+            boolean subset = lacksKeys(row);
+            return (subset ? SUBSET_FORMAT : FORMAT).read(row.value(), in -> {
                 boolean admin = (in.readByte() & ADMIN) != 0;
-                AccountRow account = new AccountRow(admin, ScramKeys.decode(in));
+                AccountRow account = new AccountRow(admin, subset ? ScramKeys.decodeSubset(in) : ScramKeys.decode(in));
                 if (in.available() > 0) {
                     throw new IllegalArgumentException("it has trailing bytes after its keys");
                 }

@@ -4,6 +4,7 @@ import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 import org.trestle.cluster.api.Subscription;
 
@@ -79,6 +80,9 @@ public interface Accounts {
      * @param shouldContinue called after every batch on an import thread; the import stops if it returns false
      */
     CompletionStage<ImportReport> importAll(byte[] file, boolean passwords, Predicate<ImportReport> shouldContinue);
+
+    /** Returns the operations for migrations. {@code featureLevel} supplies the cluster's current feature level. */
+    AccountTransfer transfer(IntSupplier featureLevel);
 
     /** Returns what {@link #importAll} would do with each row, and changes nothing. */
     ImportPreview previewImport(byte[] file, boolean passwords) throws AccountException;

@@ -1,7 +1,10 @@
 package org.trestle.auth.accounts;
 
+import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.scram.Credentials;
+import org.trestle.auth.scram.ScramHash;
 import org.trestle.auth.scram.ScramKeys;
 
 /** The credentials of all accounts: of users by bare JID, and of management accounts by name. */
@@ -22,7 +25,17 @@ public record PasswordStore(Credentials users, Credentials operators) implements
     }
 
     @Override
-    public void addAlternateKeys(String account, String password) {
-        of(account).addAlternateKeys(account, password);
+    public void addMissingKeys(String account, String password) {
+        of(account).addMissingKeys(account, password);
+    }
+
+    @Override
+    public Set<ScramHash> hashes(String domain, @Nullable String jid) {
+        return users.hashes(domain, jid);
+    }
+
+    @Override
+    public List<String> passwordVersions(String account) {
+        return of(account).passwordVersions(account);
     }
 }

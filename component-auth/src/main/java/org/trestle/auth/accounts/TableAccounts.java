@@ -4,10 +4,12 @@ import java.time.Instant;
 import java.time.InstantSource;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
@@ -17,6 +19,7 @@ import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.prep.Prepared;
 import org.trestle.auth.scram.Credentials;
 import org.trestle.auth.scram.KeyDerivation;
+import org.trestle.auth.scram.ScramHash;
 import org.trestle.auth.scram.ScramKeys;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Failures;
@@ -40,6 +43,7 @@ public final class TableAccounts implements Accounts, Credentials {
     private final InstantSource clock;
     private final ServedDomains domains;
     private final DeletedNames deletedNames;
+    private final MissingKeyIndex missingKeys;
 
     public TableAccounts(Tables tables, KeyDerivation derivation) {
         this(tables, derivation, InstantSource.system());
@@ -68,6 +72,7 @@ public final class TableAccounts implements Accounts, Credentials {
         this.domains = domains;
         this.derivation = derivation;
         this.accountData = new AccountData(tables);
+        this.missingKeys = new MissingKeyIndex(tables);
     }
 
     @Override
@@ -246,21 +251,29 @@ public final class TableAccounts implements Accounts, Credentials {
     }
 
     @Override
-    public void addAlternateKeys(String jid, String password) {
+    public Set<ScramHash> hashes(String domain, @Nullable String jid) {
+        return jid == null ? missingKeys.common(domain) : missingKeys.of(jid);
+    }
+
+    @Override
+    public void addMissingKeys(String jid, String password) {
         Row row = tables.get(TABLE, jid);
         if (row == null) {
             return;
         }
         AccountRow account = AccountRow.decode(row);
+        ScramKeys current = keys(row);
+        // The password is checked again, because it may have been changed since the login read the keys.
         derivation
-                .withAlternate(keys(row), password)
-                .thenCompose(keys -> replace(row, new AccountRow(account.admin(), keys)))
+                .matches(current, password)
+                .thenCompose(matches -> matches
+                        ? derivation
+                                .complete(current, password)
+                                .thenCompose(keys -> replace(row, new AccountRow(account.admin(), keys)))
+                        : CompletableFuture.<Void>completedFuture(null))
                 .whenComplete((done, failed) -> {
                     if (failed != null) { // The next login with this password makes another attempt to store the keys.
-                        LOG.debug(
-                                "cannot yet store the keys for the SASLprep form of the password of {}: {}",
-                                jid,
-                                failed.getMessage());
+                        LOG.debug("cannot yet store the missing keys of {}: {}", jid, failed.getMessage());
                     }
                 });
     }
@@ -275,6 +288,11 @@ public final class TableAccounts implements Accounts, Credentials {
         } catch (AccountException invalidFile) {
             return CompletableFuture.failedFuture(invalidFile);
         }
+    }
+
+    @Override
+    public AccountTransfer transfer(IntSupplier featureLevel) {
+        return new AccountTransfer(tables, deletedNames, derivation, domains, featureLevel);
     }
 
     @Override

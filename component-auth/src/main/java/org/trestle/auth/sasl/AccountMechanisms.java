@@ -83,15 +83,23 @@ public final class AccountMechanisms implements SaslMechanisms {
 
     @Override
     public SaslOffer offer(String domain, SaslChannel channel) {
+        return offer(domain, channel, null);
+    }
+
+    @Override
+    public SaslOffer offer(String domain, SaslChannel channel, @Nullable String announced) {
+        List<ScramHash> hashes = STRONGEST_FIRST.stream()
+                .filter(credentials.hashes(domain, announced)::contains)
+                .toList();
         List<String> certified = certificates.accounts(channel.certificates(), domain);
         List<String> names = new ArrayList<>();
         if (!certified.isEmpty()) {
             names.add(EXTERNAL);
         }
         if (!channel.bindings().types().isEmpty()) {
-            STRONGEST_FIRST.forEach(hash -> names.add(hash.plusMechanism()));
+            hashes.forEach(hash -> names.add(hash.plusMechanism()));
         }
-        STRONGEST_FIRST.forEach(hash -> names.add(hash.mechanism()));
+        hashes.forEach(hash -> names.add(hash.mechanism()));
         if (channel.secured() || channel.plainAllowed()) {
             names.add(PLAIN);
         }

@@ -13,6 +13,15 @@ public interface SaslMechanisms {
     SaslOffer offer(String domain, SaslChannel channel);
 
     /**
+     * Returns the mechanisms to offer to a client that may have announced its account (XEP-0388 2.1).
+     *
+     * @param announced the normalised bare JID of this domain in the stream header's {@code from}, or null
+     */
+    default SaslOffer offer(String domain, SaslChannel channel, @Nullable String announced) {
+        return offer(domain, channel);
+    }
+
+    /**
      * Begins an exchange.
      *
      * @param mechanism the name that the client chose

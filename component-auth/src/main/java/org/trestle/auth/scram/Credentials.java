@@ -1,5 +1,8 @@
 package org.trestle.auth.scram;
 
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.attempts.LoginRefusal;
 
@@ -49,10 +52,31 @@ public interface Credentials {
     }
 
     /**
-     * Asks the store to add the keys for the SASLprep form of a password ({@link ScramKeys#alternate}). Call it after a
-     * successful login if those keys are missing. Does not block.
+     * Returns the hash functions for which SCRAM can be offered. A client chooses the strongest mechanism on offer and
+     * does not try another, so an account must not be offered one for which it has no key.
+     *
+     * @param jid the bare JID that the client has announced in its stream header, or null if it has announced none
+     */
+    default Set<ScramHash> hashes(String domain, @Nullable String jid) {
+        return EnumSet.allOf(ScramHash.class);
+    }
+
+    /**
+     * Returns the values that identify the account's current password. Each of them stays in the list until the password
+     * is changed or the account is deleted. The list is empty if the account cannot log in with a password.
+     */
+    default List<String> passwordVersions(String jid) {
+        ScramKeys keys = keys(jid);
+        return keys == null
+                ? List.of()
+                : keys.all().stream().map(ScramKey::version).toList();
+    }
+
+    /**
+     * Asks the store to add the keys that are missing for a password ({@link KeyDerivation#complete}). Call it after a
+     * successful login. Does not block.
      *
      * @param password the prepared password
      */
-    default void addAlternateKeys(String jid, String password) {}
+    default void addMissingKeys(String jid, String password) {}
 }

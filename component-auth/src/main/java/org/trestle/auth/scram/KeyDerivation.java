@@ -4,6 +4,8 @@ import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -80,26 +82,45 @@ public final class KeyDerivation implements AutoCloseable {
         return withAlternateNow(keys, password);
     }
 
-    /** Adds the keys for the alternate form of the password, which must match the account's keys. */
-    public CompletionStage<ScramKeys> withAlternate(ScramKeys keys, String password) {
-        return submit(() -> withAlternateNow(keys, password));
+    /**
+     * Adds the keys that are missing for a password: those of other hash functions, and those of its alternate form. The
+     * existing keys, which the password must match, stay as they are, because clients may have cached their salts.
+     */
+    public CompletionStage<ScramKeys> complete(ScramKeys keys, String password) {
+        return submit(() -> withAlternateNow(withAllHashes(keys, password), password));
     }
 
-    /** Returns whether this password, which matches the keys, has an alternate form whose keys are missing. */
-    static boolean lacksAlternate(ScramKeys keys, String password) {
+    /** Returns whether {@link #complete} would add keys for this password, which matches the keys. */
+    static boolean lacksKeys(ScramKeys keys, String password) {
+        return !keys.isComplete() || lacksAlternate(keys, password);
+    }
+
+    private static boolean lacksAlternate(ScramKeys keys, String password) {
         return keys.alternate() == null && !SaslPrep.of(password).equals(password);
+    }
+
+    private ScramKeys withAllHashes(ScramKeys keys, String password) {
+        if (keys.isComplete()) {
+            return keys;
+        }
+        String form = matchesNow(keys.all().get(0), password) ? password : SaslPrep.of(password);
+        List<ScramKey> all = new ArrayList<>();
+        for (ScramHash hash : ScramHash.values()) {
+            ScramKey existing = keys.of(hash);
+            all.add(existing == null ? key(hash, form, salt(), ITERATIONS) : existing);
+        }
+        return ScramKeys.from(all);
     }
 
     private static ScramKeys withAlternateNow(ScramKeys keys, String password) {
         if (!lacksAlternate(keys, password)) {
             return keys;
         }
-        String prepared = SaslPrep.of(password);
         // The primary keys may have been derived from the password as it was typed now or from its SASLprep form.
         // Derive the alternate keys from whichever form they do not match.
-        String other = matchesNow(keys.sha1(), password) ? prepared : password;
-        return keys.withAlternate(new ScramKeys(
-                rederive(keys.sha1(), other), rederive(keys.sha256(), other), rederive(keys.sha512(), other)));
+        String other = matchesNow(keys.sha1(), password) ? SaslPrep.of(password) : password;
+        return keys.withAlternate(ScramKeys.from(
+                keys.all().stream().map(key -> rederive(key, other)).toList()));
     }
 
     private static ScramKey rederive(ScramKey key, String password) {
@@ -118,10 +139,15 @@ public final class KeyDerivation implements AutoCloseable {
     }
 
     private static boolean matchesEither(ScramKeys keys, String password) {
-        byte[] storedKey = rederive(keys.sha256(), password).storedKey();
-        ScramKeys other = keys.alternate();
-        byte[] otherKey = (other == null ? keys : other).sha256().storedKey();
-        boolean fits = MessageDigest.isEqual(storedKey, keys.sha256().storedKey());
+        if (keys.all().isEmpty()) {
+            return false;
+        }
+        ScramKey sha256 = keys.of(ScramHash.SHA_256);
+        ScramKey key = sha256 == null ? keys.all().get(0) : sha256;
+        byte[] storedKey = rederive(key, password).storedKey();
+        ScramKey other = keys.alternate() == null ? null : keys.alternate().of(key.hash());
+        byte[] otherKey = (other == null ? key : other).storedKey();
+        boolean fits = MessageDigest.isEqual(storedKey, key.storedKey());
         boolean fitsOther = MessageDigest.isEqual(storedKey, otherKey);
         return fits || fitsOther;
     }

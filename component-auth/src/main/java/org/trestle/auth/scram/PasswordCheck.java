@@ -46,8 +46,8 @@ public final class PasswordCheck {
             if (!fits || keys == null) {
                 return Optional.of(keys == null ? LoginRefusal.NO_ACCOUNT : LoginRefusal.WRONG_PASSWORD);
             }
-            if (KeyDerivation.lacksAlternate(keys, password)) {
-                credentials.addAlternateKeys(jid, password);
+            if (KeyDerivation.lacksKeys(keys, password)) {
+                credentials.addMissingKeys(jid, password);
             }
             return Optional.empty();
         });

@@ -1,6 +1,7 @@
 package org.trestle.auth.scram;
 
 import java.util.Arrays;
+import java.util.Base64;
 
 /**
  * The stored form of a password for one hash function (RFC 5802 section 3). The arrays must not be modified.
@@ -20,6 +21,8 @@ public record ScramKey(ScramHash hash, byte[] salt, int iterations, byte[] store
     /** Maximum salt length in bytes. */
     public static final int MAX_SALT = 64;
 
+    private static final int VERSION_OCTETS = 12;
+
     public ScramKey {
         if (iterations < MIN_ITERATIONS || iterations > MAX_ITERATIONS) {
             throw new IllegalArgumentException("iterations are " + MIN_ITERATIONS + " to " + MAX_ITERATIONS);
@@ -30,6 +33,12 @@ public record ScramKey(ScramHash hash, byte[] salt, int iterations, byte[] store
         if (storedKey.length != hash.octets() || serverKey.length != hash.octets()) {
             throw new IllegalArgumentException("a key of " + hash + " has " + hash.octets() + " octets");
         }
+    }
+
+    /** Returns a value that identifies this key, and therefore changes with the password. It is not secret. */
+    public String version() {
+        return Base64.getEncoder()
+                .encodeToString(Arrays.copyOf(ScramHash.SHA_256.hmac(serverKey, salt), VERSION_OCTETS));
     }
 
     /** Whether both are for the same hash function and have the same salt and iterations. */

@@ -3,74 +3,141 @@ package org.trestle.auth.scram;
 import java.io.DataInputStream;
 import java.io.DataOutputStream;
 import java.io.IOException;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One password's keys for every offered hash function.
+ * One password's keys, at most one for each hash function. A password that was set on this server has all of them. An
+ * account that was imported from another server may have only some, and an account without a local password has none.
  *
+ * @param all the keys, weakest hash function first
  * @param alternate the keys for the SASLprep form of the password if that form differs, because clients may compute
  *     their proof from either form. They have the same salts and iteration counts as the primary keys, because the
- *     server sends those before it knows which form the client uses. Null if the forms are equal, or if the password
- *     was set by a release without alternate keys and the server has not seen it in plain text since
+ *     server sends those before it knows which form the client uses. Null if the forms are equal, or if the server has
+ *     not seen the password in plain text since the keys were imported or set by a release without alternate keys
  */
-public record ScramKeys(
-        ScramKey sha1,
-        ScramKey sha256,
-        ScramKey sha512,
-        @Nullable ScramKeys alternate) {
+public record ScramKeys(List<ScramKey> all, @Nullable ScramKeys alternate) {
+
+    /** The keys of an account without a local password. No password matches them. */
+    public static final ScramKeys NONE = new ScramKeys(List.of(), null);
 
     public ScramKeys {
-        if (sha1.hash() != ScramHash.SHA_1
-                || sha256.hash() != ScramHash.SHA_256
-                || sha512.hash() != ScramHash.SHA_512) {
-            throw new IllegalArgumentException("the keys do not match their hash functions");
+        all = List.copyOf(all);
+        for (int i = 1; i < all.size(); i++) {
+            if (all.get(i - 1).hash().compareTo(all.get(i).hash()) >= 0) {
+                throw new IllegalArgumentException("expected at most one key for each hash function, weakest first");
+            }
         }
-        if (alternate != null && (alternate.alternate != null || !haveSameSalts(alternate, sha1, sha256, sha512))) {
+        if (alternate != null && (alternate.alternate != null || !haveSameSalts(alternate.all, all))) {
             throw new IllegalArgumentException("the alternate keys must have the same salts");
         }
     }
 
-    /** Creates the keys of a password that has only one form. */
+    /** Creates the complete keys of a password that has only one form. */
     public ScramKeys(ScramKey sha1, ScramKey sha256, ScramKey sha512) {
-        this(sha1, sha256, sha512, null);
+        this(List.of(sha1, sha256, sha512), null);
+    }
+
+    /** Creates the keys of a password that has only one form, from keys in any order. */
+    public static ScramKeys from(Collection<ScramKey> keys) {
+        return new ScramKeys(
+                keys.stream().sorted(Comparator.comparing(ScramKey::hash)).toList(), null);
+    }
+
+    /** Returns whether there is a key for every hash function. */
+    public boolean isComplete() {
+        return all.size() == ScramHash.values().length;
+    }
+
+    /** Returns the hash functions for which there is a key. */
+    public Set<ScramHash> hashes() {
+        Set<ScramHash> hashes = EnumSet.noneOf(ScramHash.class);
+        all.forEach(key -> hashes.add(key.hash()));
+        return hashes;
     }
 
     /** Returns whether each key has the same salt and iterations as its counterpart in {@code keys}. */
     public boolean hasSaltsOf(ScramKeys keys) {
-        return haveSameSalts(this, keys.sha1, keys.sha256, keys.sha512);
+        return haveSameSalts(all, keys.all);
     }
 
-    private static boolean haveSameSalts(ScramKeys keys, ScramKey sha1, ScramKey sha256, ScramKey sha512) {
-        return keys.sha1.hasSaltOf(sha1) && keys.sha256.hasSaltOf(sha256) && keys.sha512.hasSaltOf(sha512);
+    private static boolean haveSameSalts(List<ScramKey> one, List<ScramKey> other) {
+        return one.size() == other.size()
+                && IntStream.range(0, one.size()).allMatch(i -> one.get(i).hasSaltOf(other.get(i)));
     }
 
     /** Returns these keys together with the alternate keys. */
     public ScramKeys withAlternate(ScramKeys alternate) {
-        return new ScramKeys(sha1, sha256, sha512, alternate);
+        return new ScramKeys(all, alternate);
     }
 
-    /** The key for a hash function. */
-    public ScramKey of(ScramHash hash) {
-        return switch (hash) {
-            case SHA_1 -> sha1;
-            case SHA_256 -> sha256;
-            case SHA_512 -> sha512;
-        };
+    /** Returns the key for a hash function, or null if there is none. */
+    public @Nullable ScramKey of(ScramHash hash) {
+        for (ScramKey key : all) {
+            if (key.hash() == hash) {
+                return key;
+            }
+        }
+        return null;
+    }
+
+    /** Returns the SHA-1 key, which must exist. */
+    public ScramKey sha1() {
+        return Objects.requireNonNull(of(ScramHash.SHA_1));
+    }
+
+    /** Returns the SHA-256 key, which must exist. */
+    public ScramKey sha256() {
+        return Objects.requireNonNull(of(ScramHash.SHA_256));
+    }
+
+    /** Returns the SHA-512 key, which must exist. */
+    public ScramKey sha512() {
+        return Objects.requireNonNull(of(ScramHash.SHA_512));
     }
 
     /**
-     * Writes the primary keys. Each consists of the iteration count and the length-prefixed salt, stored key and server
-     * key.
+     * Writes the primary keys, which must be complete. Each consists of the iteration count and the length-prefixed
+     * salt, stored key and server key.
      */
     public void encode(DataOutputStream out) throws IOException {
-        encode(sha1, out);
-        encode(sha256, out);
-        encode(sha512, out);
+        encode(sha1(), out);
+        encode(sha256(), out);
+        encode(sha512(), out);
     }
 
     /** Reads what {@link #encode} wrote; throws {@link IllegalArgumentException} when it is something else. */
     public static ScramKeys decode(DataInputStream in) throws IOException {
         return new ScramKeys(decode(ScramHash.SHA_1, in), decode(ScramHash.SHA_256, in), decode(ScramHash.SHA_512, in));
+    }
+
+    /** Writes any subset of the primary keys. For each hash function, a flag says whether its key follows. */
+    public void encodeSubset(DataOutputStream out) throws IOException {
+        for (ScramHash hash : ScramHash.values()) {
+            ScramKey key = of(hash);
+            out.writeBoolean(key != null);
+            if (key != null) {
+                encode(key, out);
+            }
+        }
+    }
+
+    /** Reads what {@link #encodeSubset} wrote. */
+    public static ScramKeys decodeSubset(DataInputStream in) throws IOException {
+        List<ScramKey> keys = new ArrayList<>();
+        for (ScramHash hash : ScramHash.values()) {
+            if (in.readBoolean()) {
+                keys.add(decode(hash, in));
+            }
+        }
+        return new ScramKeys(keys, null);
     }
 
     private static void encode(ScramKey key, DataOutputStream out) throws IOException {

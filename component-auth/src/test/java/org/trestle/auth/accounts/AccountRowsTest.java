@@ -79,7 +79,7 @@ final class AccountRowsTest {
         }
         assertEquals(
                 "account " + JID + " was written by a newer version of this program; update this node",
-                unreadable("0300" + KEYS));
+                unreadable("0400" + KEYS));
         assertEquals(
                 "account " + JID + " is damaged: it has trailing bytes after its keys",
                 unreadable("0200" + KEYS + "00"));

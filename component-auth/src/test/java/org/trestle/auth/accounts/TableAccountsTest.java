@@ -140,7 +140,7 @@ final class TableAccountsTest {
         assertFalse(fits("old@trestle.test", "5 m2"));
         CompletableFuture<Void> completed = new CompletableFuture<>();
         tables.watch(AlternatePasswordKeys.TABLE, (before, after) -> completed.complete(null));
-        accounts.addAlternateKeys("old@trestle.test", "5 m\u00b2");
+        accounts.addMissingKeys("old@trestle.test", "5 m\u00b2");
         completed.get(30, TimeUnit.SECONDS);
         assertTrue(fits("old@trestle.test", "5 m2"));
         got(accounts.admin("old@trestle.test", false));

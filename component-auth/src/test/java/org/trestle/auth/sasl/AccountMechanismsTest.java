@@ -195,7 +195,7 @@ final class AccountMechanismsTest extends MechanismsHarness {
             }
 
             @Override
-            public void addAlternateKeys(String jid, String password) {
+            public void addMissingKeys(String jid, String password) {
                 asked.complete(jid + " " + password);
             }
         };

@@ -31,6 +31,9 @@ public record AdminAccounts(Accounts accounts, Operators operators, Credentials 
      */
     String passwordVersion(String account) {
         ScramKeys keys = passwords.keys(account);
-        return keys == null ? "" : HexFormat.of().formatHex(keys.sha256().salt());
+        if (keys != null && keys.isComplete()) {
+            return HexFormat.of().formatHex(keys.sha256().salt());
+        }
+        return String.join(" ", passwords.passwordVersions(account));
     }
 }

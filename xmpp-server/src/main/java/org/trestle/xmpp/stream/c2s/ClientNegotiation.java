@@ -29,6 +29,7 @@ final class ClientNegotiation {
     private Phase phase = Phase.HEADER;
     private StanzaReader reader = StanzaReader.ofClient(null);
     private @Nullable String domain;
+    private @Nullable String announced;
     private @Nullable BareJid account;
     /** The number of account deletions that this node had seen when the authentication started. */
     private long deletionsSeen;
@@ -57,6 +58,12 @@ final class ClientNegotiation {
         return domain;
     }
 
+    /** Returns the bare JID in the {@code from} of the latest stream header if it is of the stream's domain, or else null. */
+    @Nullable
+    String announcedAccount() {
+        return announced != null && announced.endsWith("@" + domain) ? announced : null;
+    }
+
     /** Returns the authenticated account, or null before authentication. */
     @Nullable
     BareJid account() {
@@ -78,7 +85,8 @@ final class ClientNegotiation {
     }
 
     /** Records a valid stream header. */
-    void opened(String requestedDomain, @Nullable String lang) {
+    void opened(String requestedDomain, @Nullable String lang, @Nullable String from) {
+        announced = from == null || from.indexOf('/') < 0 ? from : from.substring(0, from.indexOf('/'));
         domain = requestedDomain;
         reader = StanzaReader.ofClient(lang);
         phase = account == null ? Phase.UNAUTHENTICATED : Phase.UNBOUND;

@@ -81,7 +81,7 @@ final class ClientProtocol implements Protocol {
             stream.close(error);
             return;
         }
-        negotiation.opened(Objects.requireNonNull(domain), header.lang());
+        negotiation.opened(Objects.requireNonNull(domain), header.lang(), header.from());
         String to = stream.secured() ? header.from() : null;
         stream.sendHeader(ServerHeader.toClient(stream.id(), domain, to), advertisements());
     }

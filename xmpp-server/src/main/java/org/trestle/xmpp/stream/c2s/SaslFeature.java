@@ -57,7 +57,11 @@ final class SaslFeature implements StreamFeature {
     /** Advertises the mechanisms, and the channel binding types (XEP-0440) if there are any. */
     @Override
     public List<Element> advertise() {
-        offer = host.mechanisms().offer(negotiation.domain(), stream.security().sasl(!negotiation.tlsRequired()));
+        offer = host.mechanisms()
+                .offer(
+                        negotiation.domain(),
+                        stream.security().sasl(!negotiation.tlsRequired()),
+                        negotiation.announcedAccount());
         Element.Builder mechanisms = Element.of("mechanisms", Namespaces.SASL);
         offer.mechanisms().forEach(name -> mechanisms.child("mechanism", name));
         if (offer.bindingTypes().isEmpty()) {

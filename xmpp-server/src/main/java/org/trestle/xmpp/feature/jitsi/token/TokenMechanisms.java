@@ -34,7 +34,12 @@ public final class TokenMechanisms implements SaslMechanisms {
 
     @Override
     public SaslOffer offer(String domain, SaslChannel channel) {
-        SaslOffer offer = others.offer(domain, channel);
+        return offer(domain, channel, null);
+    }
+
+    @Override
+    public SaslOffer offer(String domain, SaslChannel channel, @Nullable String announced) {
+        SaslOffer offer = others.offer(domain, channel, announced);
         if (offer.mechanisms().contains(ANONYMOUS) || TokenSettings.of(tables, domain) == null) {
             return offer;
         }
