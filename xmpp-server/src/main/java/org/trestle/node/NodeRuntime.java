@@ -11,6 +11,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
+import org.trestle.cluster.api.RecordSink;
 import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.node.ClusterNode;
 import org.trestle.cluster.raft.AtomixEngine;
@@ -72,8 +73,8 @@ final class NodeRuntime {
         // A periodic task that throws is not scheduled again, so this alarm stays until the node is restarted.
         timers = new SystemTimers(loop, new TaskMonitor("timers", metrics)::failed);
 
-        CompletionStage<ClusterNode> opening =
-                ClusterNode.open(options.cluster().settings(config), loops, loop, timers, new AtomixEngine(), metrics);
+        CompletionStage<ClusterNode> opening = ClusterNode.open(
+                options.cluster().settings(config), loops, loop, timers, new AtomixEngine(), metrics, RecordSink.NONE);
         // Other threads are reading the Raft log, which takes a third of the startup time. Meanwhile this thread does
         // the work that does not need the cluster.
         pages = new PageFiles();

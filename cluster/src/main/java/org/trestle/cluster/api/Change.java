@@ -3,8 +3,14 @@ package org.trestle.cluster.api;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Writes to replicated tables that are applied atomically in one log entry. Immutable. */
-public record Change(List<Op> ops) {
+/**
+ * Writes to replicated tables that are applied atomically in one log entry. Immutable.
+ *
+ * @param records bulk data that each node passes to its {@link RecordSink} if the writes are applied, and that is not
+ *     kept in the replicated state. Requires feature level 5
+ * @param recordTime when the records were submitted, in milliseconds since 1970
+ */
+public record Change(List<Op> ops, List<byte[]> records, long recordTime) {
 
     /** Value of {@link Op#expected()} for an unconditional write. */
     public static final long ANY = -1;
@@ -23,6 +29,12 @@ public record Change(List<Op> ops) {
 
     public Change {
         ops = List.copyOf(ops);
+        records = List.copyOf(records);
+    }
+
+    /** Creates a change without records. */
+    public Change(List<Op> ops) {
+        this(ops, List.of(), 0);
     }
 
     public static Builder of() {
@@ -32,6 +44,8 @@ public record Change(List<Op> ops) {
     /** Collects the writes of one change. */
     public static final class Builder {
         private final List<Op> ops = new ArrayList<>();
+        private List<byte[]> records = List.of();
+        private long recordTime;
 
         public Builder put(String table, String key, byte[] value) {
             return put(table, key, value, ANY);
@@ -51,8 +65,18 @@ public record Change(List<Op> ops) {
             return this;
         }
 
+        /** Adds a record that was submitted at {@code time}, in milliseconds since 1970. */
+        public Builder record(byte[] record, long time) {
+            if (records.isEmpty()) {
+                records = new ArrayList<>(2);
+            }
+            records.add(record);
+            recordTime = Math.max(recordTime, time);
+            return this;
+        }
+
         public Change build() {
-            return new Change(ops);
+            return new Change(ops, records, recordTime);
         }
     }
 }

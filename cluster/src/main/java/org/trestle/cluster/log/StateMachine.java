@@ -32,6 +32,17 @@ public interface StateMachine {
     /** Called after a whole batch of commands or a snapshot has been applied. */
     default void batchApplied() {}
 
+    /** Returns false while the log must be kept, because {@link #beforeSnapshot} would fail. Thread-safe. */
+    default boolean allowsSnapshot() {
+        return true;
+    }
+
+    /**
+     * Makes durable whatever the applied commands have produced outside the state. It is called after an image has been
+     * captured and before that image replaces the log, on any thread, and may block.
+     */
+    default void beforeSnapshot() throws IOException {}
+
     /** Writes the whole state. */
     void snapshot(DataOutput out) throws IOException;
 

@@ -25,6 +25,7 @@ import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRpc;
+import org.trestle.cluster.api.RecordSink;
 import org.trestle.cluster.api.StandbyAssignment;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Subscription;
@@ -74,6 +75,7 @@ public final class ClusterNode implements Cluster, Membership {
      * @param loops the clients' event loops, which also carry stanzas between nodes; the control plane has its own
      *     threads
      * @param loop the one of them that notifies listeners; preferably the one that runs {@code timers}
+     * @param records receives the records that the log carries, beginning before this method completes
      */
     public static CompletionStage<ClusterNode> open(
             ClusterSettings settings,
@@ -81,7 +83,8 @@ public final class ClusterNode implements Cluster, Membership {
             EventLoop loop,
             Timers timers,
             LogEngine engine,
-            MeterRegistry metrics) {
+            MeterRegistry metrics,
+            RecordSink records) {
         return open(
                 settings,
                 loop,
@@ -89,7 +92,8 @@ public final class ClusterNode implements Cluster, Membership {
                 engine,
                 metrics,
                 new NettyTransportFactory(loops, timers, metrics),
-                CrashPoint.NONE);
+                CrashPoint.NONE,
+                records);
     }
 
     static CompletionStage<ClusterNode> open(
@@ -99,13 +103,14 @@ public final class ClusterNode implements Cluster, Membership {
             LogEngine engine,
             MeterRegistry metrics,
             TransportFactory links,
-            CrashPoint crashes) {
+            CrashPoint crashes,
+            RecordSink records) {
         ExecutorService files = Executors.newSingleThreadExecutor(task -> {
             Thread thread = new Thread(task, "cluster-files-" + settings.name());
             thread.setDaemon(true);
             return thread;
         });
-        NodeHost host = new NodeHost(settings, loop, timers, engine, metrics, links, files, crashes);
+        NodeHost host = new NodeHost(settings, loop, timers, engine, metrics, links, files, crashes, records);
         ClusterNode node = new ClusterNode(host.components(), host, files, crashes);
         CompletionStage<ClusterNode> opened = CompletableFuture.supplyAsync(() -> node.prepare(), files)
                 .thenCompose(host::start)

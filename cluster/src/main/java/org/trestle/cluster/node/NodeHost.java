@@ -22,6 +22,7 @@ import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.RecordSink;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.log.LogEngine;
@@ -69,8 +70,10 @@ final class NodeHost implements MembershipHost {
             MeterRegistry metrics,
             TransportFactory links,
             Executor files,
-            CrashPoint crashes) {
+            CrashPoint crashes,
+            RecordSink records) {
         ClusterState state = new ClusterState(Runtime.getRuntime().maxMemory());
+        state.recordSink(records);
         StateTables tables = new StateTables(state, this::log, this::awaitAppliedOnMembers);
         metrics.gauge("cluster.state.bytes", state, now -> now.use().bytes());
         metrics.gauge("cluster.state.limit", state, now -> now.use().limit());

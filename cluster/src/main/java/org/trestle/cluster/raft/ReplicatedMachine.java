@@ -148,6 +148,7 @@ final class ReplicatedMachine {
         List<Long> gone = List.copyOf(retiring);
         StateMachine.Image state = stateMachine.image();
         return out -> {
+            stateMachine.beforeSnapshot();
             out.writeLong(lastCommand);
             out.writeLong(lastEntry);
             out.write(answers.toByteArray());

@@ -24,6 +24,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.RecordSink;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StandbyAssignment.Standby;
 import org.trestle.cluster.api.StateFingerprint;
@@ -47,6 +48,7 @@ public final class ClusterState implements StateMachine {
     private final SessionView sessions = new SessionView(budget);
     private final NodeView nodes = new NodeView();
     private final Listeners<Runnable> settled = new Listeners<>();
+    private final RecordSequencer records = new RecordSequencer(tables);
     private final long heap;
     private volatile long appliedIndex;
 
@@ -90,9 +92,20 @@ public final class ClusterState implements StateMachine {
             return nodes.current(write.node(), write.epoch())
                     ? run(index, new Command.Write(write.change()))
                     : deposed(index);
+        } else if (command instanceof Command.WriteRecords write) {
+            if (write.write() instanceof Command.WriteInEpoch inEpoch
+                    && !nodes.current(inEpoch.node(), inEpoch.epoch())) {
+                return deposed(index);
+            }
+            Reply reply = records.apply(index, write);
+            if (StateBudget.writesMemberRows(write.change())) {
+                limit();
+            }
+            return reply;
         } else if (command instanceof Command.WriteStaged staged) {
             Reply reply = StagedChange.apply(index, staged, tables);
             budget.level(level());
+            records.level(level());
             return reply;
         } else if (command instanceof Command.Bind bind) {
             return nodes.current(bind.node(), bind.epoch()) ? sessions.bind(index, bind) : deposed(index);
@@ -169,6 +182,26 @@ public final class ClusterState implements StateMachine {
     private void limit() {
         budget.limit(nodes.members(), tables.table(StateBudget.TABLE));
         budget.level(level());
+        records.level(level());
+    }
+
+    /** Sets the receiver of the records that the log carries. Call before the log is opened. */
+    public void recordSink(RecordSink sink) {
+        records.sink(sink);
+    }
+
+    RecordSequencer records() {
+        return records;
+    }
+
+    @Override
+    public boolean allowsSnapshot() {
+        return records.sink().allowsSnapshot();
+    }
+
+    @Override
+    public void beforeSnapshot() throws IOException {
+        records.sink().flush();
     }
 
     /** Returns the size and the limit of the state. Thread-safe. */

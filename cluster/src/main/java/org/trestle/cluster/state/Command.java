@@ -13,6 +13,17 @@ sealed interface Command {
     /** A write that takes effect only while {@code epoch} of the node lasts. Requires feature level 5. */
     record WriteInEpoch(NodeId node, long epoch, Change change) implements Command {}
 
+    /**
+     * A {@link Write} or {@link WriteInEpoch} whose change carries records. Requires feature level 5.
+     *
+     * @param seed random bytes that start the record sequence if it does not exist yet; otherwise empty
+     */
+    record WriteRecords(Command write, byte[] seed) implements Command {
+        Change change() {
+            return write instanceof WriteInEpoch inEpoch ? inEpoch.change() : ((Write) write).change();
+        }
+    }
+
     /** Atomically applies a change whose {@code pieces} are stored in {@link StagedChange#TABLE}. */
     record WriteStaged(String name, int pieces) implements Command {}
 

@@ -11,6 +11,8 @@ import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.RecordHead;
 import org.trestle.cluster.state.StateEncoding.MalformedException;
 
 /** Encodes a command as version, kind and fields. */
@@ -32,6 +34,7 @@ final class CommandCodec {
     private static final int MOVE_FROM = 13;
     private static final int WRITE_IN_EPOCH = 16;
     private static final int NODE_RECOVERED = 17;
+    private static final int WRITE_RECORDS = 20;
 
     private CommandCodec() {}
 
@@ -57,6 +60,10 @@ final class CommandCodec {
             StateEncoding.node(out, write.node());
             StateEncoding.number(out, write.epoch());
             change(write.change(), out);
+        } else if (command instanceof Command.WriteRecords write) {
+            out.writeByte(WRITE_RECORDS);
+            write(write.write(), out);
+            records(write, out);
         } else if (command instanceof Command.WriteStaged staged) {
             out.writeByte(WRITE_STAGED);
             StateEncoding.text(out, StateLimits.text("the name", staged.name(), StateLimits.SESSION_BYTES));
@@ -131,6 +138,39 @@ final class CommandCodec {
         }
     }
 
+    private static void records(Command.WriteRecords write, DataOutput out) throws IOException {
+        Change change = write.change();
+        if (change.records().size() > StateLimits.CHANGE_OPS) {
+            throw new IllegalArgumentException(
+                    "a change has " + change.records().size() + " records, more than " + StateLimits.CHANGE_OPS);
+        }
+        StateEncoding.bytes(out, write.seed());
+        StateEncoding.number(out, change.recordTime());
+        StateEncoding.number(out, change.records().size());
+        for (byte[] record : change.records()) {
+            StateEncoding.bytes(out, record);
+        }
+    }
+
+    private static Command records(DataInput in) throws IOException {
+        int kind = in.readUnsignedByte();
+        if (kind != WRITE && kind != WRITE_IN_EPOCH) {
+            throw new MalformedException("a command of kind " + kind + " cannot carry records");
+        }
+        NodeId node = kind == WRITE ? null : StateEncoding.node(in);
+        long epoch = kind == WRITE ? 0 : epoch(in);
+        List<Change.Op> ops = change(in).ops();
+        byte[] seed = StateEncoding.bytes(in, RecordHead.SEED_BYTES);
+        long time = StateEncoding.number(in, Long.MAX_VALUE);
+        List<byte[]> records = new ArrayList<>();
+        for (int left = StateEncoding.count(in, StateLimits.CHANGE_OPS); left > 0; left--) {
+            records.add(StateEncoding.bytes(in, StateLimits.COMMAND_BYTES));
+        }
+        Change change = new Change(ops, records, time);
+        return new Command.WriteRecords(
+                node == null ? new Command.Write(change) : new Command.WriteInEpoch(node, epoch, change), seed);
+    }
+
     private static void bind(Command.Bind bind, DataOutput out) throws IOException {
         StateEncoding.node(out, bind.node());
         StateEncoding.number(out, bind.epoch());
@@ -183,6 +223,7 @@ final class CommandCodec {
         int kind = in.readUnsignedByte();
         return switch (kind) {
             case WRITE -> new Command.Write(change(in));
+            case WRITE_RECORDS -> records(in);
             case WRITE_STAGED -> new Command.WriteStaged(session(in), StateEncoding.count(in, StateLimits.ROWS));
             case BIND -> bind(in);
             case BIND_FREE -> new Command.BindFree(bind(in), session(in));

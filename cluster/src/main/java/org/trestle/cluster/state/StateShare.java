@@ -1,5 +1,6 @@
 package org.trestle.cluster.state;
 
+import org.trestle.cluster.api.RecordHead;
 import org.trestle.cluster.budget.Resource;
 
 /**
@@ -81,11 +82,11 @@ enum StateShare {
     /**
      * Returns whether writes to a table are exempt from the quotas from feature level 5 on; their size is still
      * counted. These tables have at most one small row per account, and are needed to deliver messages, to change a
-     * password, and to disable or delete an account.
+     * password, and to disable or delete an account. The store's table has a fixed maximum number of small rows.
      */
     static boolean isAlwaysAdmitted(String table) {
         return switch (table) {
-            case OFFLINE_CLAIMS, ACCOUNT_STATUS, SECOND_CREDENTIALS, ".deleted-names" -> true;
+            case OFFLINE_CLAIMS, ACCOUNT_STATUS, SECOND_CREDENTIALS, ".deleted-names", RecordHead.TABLE -> true;
             default -> false;
         };
     }

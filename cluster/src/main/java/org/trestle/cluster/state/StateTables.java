@@ -60,7 +60,7 @@ public final class StateTables implements Tables {
     public CompletionStage<Outcome> commit(Change change) {
         checkDeclared(change);
         TableView.checkDistinct(change);
-        return submit(new Command.Write(change));
+        return submit(withRecords(change, new Command.Write(change)));
     }
 
     @Override
@@ -70,10 +70,18 @@ public final class StateTables implements Tables {
         }
         checkDeclared(change);
         TableView.checkDistinct(change);
-        return submit(new Command.WriteInEpoch(node, state.epochs().epoch(node), change));
+        return submit(withRecords(
+                change, new Command.WriteInEpoch(node, state.epochs().epoch(node), change)));
+    }
+
+    private Command withRecords(Change change, Command write) {
+        return change.records().isEmpty() ? write : state.records().command(write);
     }
 
     private CompletionStage<Outcome> submit(Command command) {
+        if (command instanceof Command.WriteRecords && !state.records().isSupported()) {
+            return CommandSubmitter.fail("a member runs a release without a store; nothing was written");
+        }
         return submission.submit(command).thenCompose(reply -> switch (reply.status()) {
             case APPLIED -> done(new Outcome(true, null, reply.index()));
             case CONFLICT -> done(new Outcome(false, reply.detail(), reply.index()));

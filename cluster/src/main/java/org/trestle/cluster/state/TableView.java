@@ -49,15 +49,24 @@ final class TableView {
     }
 
     Reply apply(long index, Change change) {
+        return apply(index, change, () -> {});
+    }
+
+    /** Runs {@code onApplied} if the change is applied, when it is visible and before watchers are notified. */
+    Reply apply(long index, Change change, Runnable onApplied) {
         Reply refusal = refusal(index, change);
         if (refusal != null) {
             return refusal;
         }
-        return apply(index, List.of(change).iterator());
+        return apply(index, List.of(change).iterator(), onApplied);
     }
 
     /** Atomically applies unconditional changes that have no row in common. */
     Reply apply(long index, Iterator<Change> changes) {
+        return apply(index, changes, () -> {});
+    }
+
+    private Reply apply(long index, Iterator<Change> changes, Runnable onApplied) {
         Map<String, SortedRows> next = new HashMap<>(tables);
         List<Difference> differences = new ArrayList<>();
         while (changes.hasNext()) {
@@ -83,6 +92,7 @@ final class TableView {
         rows = rowsAfter;
         bytes = bytesAfter;
         tables = next;
+        onApplied.run();
         differences.forEach(this::notifyWatchers);
         return Reply.of(Reply.Status.APPLIED, index);
     }

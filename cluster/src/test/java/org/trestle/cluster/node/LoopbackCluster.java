@@ -22,6 +22,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.RecordSink;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.log.LogTuning;
 import org.trestle.cluster.membership.CrashPoint;
@@ -86,7 +87,8 @@ final class LoopbackCluster implements AutoCloseable {
                 new AtomixEngine(),
                 metrics,
                 new NettyTransportFactory(loops, timers, metrics),
-                crashes));
+                crashes,
+                RecordSink.NONE));
         open.add(node);
         return node;
     }

@@ -1,0 +1,73 @@
+package org.trestle.cluster.api;
+
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The end of the sequence of {@linkplain Change#records records} that the log has carried. It is the only trace of the
+ * records in the replicated state. Unlike a log index, it continues when a node leaves its cluster and starts a new log.
+ * Immutable.
+ */
+public final class RecordHead {
+    /** The table that holds the head, and the rows that coordinate the nodes' stores. */
+    public static final String TABLE = ".store";
+
+    public static final String KEY = "head";
+    public static final int SEED_BYTES = 32;
+
+    private static final int ROW_BYTES = SEED_BYTES + 2 * Long.BYTES;
+
+    private final byte[] seed;
+    private final long sequence;
+    private final long time;
+
+    public RecordHead(byte[] seed, long sequence, long time) {
+        if (seed.length != SEED_BYTES) {
+            throw new IllegalArgumentException("a seed has " + SEED_BYTES + " bytes, not " + seed.length);
+        }
+        this.seed = seed;
+        this.sequence = sequence;
+        this.time = time;
+    }
+
+    /** Returns the head in a row, or null if the log has not carried a record yet. */
+    public static @Nullable RecordHead of(@Nullable Row row) {
+        if (row == null || row.value().length != ROW_BYTES) {
+            return null;
+        }
+        ByteBuffer value = ByteBuffer.wrap(row.value());
+        return new RecordHead(
+                Arrays.copyOf(row.value(), SEED_BYTES),
+                value.getLong(SEED_BYTES),
+                value.getLong(SEED_BYTES + Long.BYTES));
+    }
+
+    /** Returns the secret random bytes that were chosen with the first record. The caller must not modify them. */
+    public byte[] seed() {
+        return seed;
+    }
+
+    /** Returns the sequence number of the last record. Records are numbered consecutively from 1. */
+    public long sequence() {
+        return sequence;
+    }
+
+    /** Returns the time of the last record in milliseconds since 1970. It never decreases. */
+    public long time() {
+        return time;
+    }
+
+    /** Returns the head after {@code count} more records that were submitted at {@code submitted}. */
+    public RecordHead advance(int count, long submitted) {
+        return new RecordHead(seed, sequence + count, Math.max(time, submitted));
+    }
+
+    public byte[] encode() {
+        return ByteBuffer.allocate(ROW_BYTES)
+                .put(seed)
+                .putLong(sequence)
+                .putLong(time)
+                .array();
+    }
+}

@@ -1,0 +1,23 @@
+package org.trestle.store;
+
+import java.util.List;
+
+/**
+ * The result of an {@link ArchiveQuery}.
+ *
+ * @param records oldest first, also for a page from the end. There are fewer than requested if they would exceed
+ *     {@link #MAX_BYTES}
+ * @param complete whether no more records match beyond this page, in the direction of paging
+ * @param total the number of records that match the filters, regardless of the paging IDs; {@link #NOT_COUNTED} unless
+ *     the query asked for it or has no filter
+ */
+public record ArchivePage(List<ArchiveRecord> records, boolean complete, long total) {
+    public static final long NOT_COUNTED = -1;
+
+    /** A page ends with the record that takes its payloads beyond this size. */
+    public static final int MAX_BYTES = 512 << 10;
+
+    public ArchivePage {
+        records = List.copyOf(records);
+    }
+}

@@ -1,0 +1,11 @@
+package org.trestle.store;
+
+/**
+ * A value under a key.
+ *
+ * @param value empty if the query did not ask for values
+ * @param size the size of the value in bytes
+ * @param sequence the number of the operation that wrote the value; a later write has a higher number
+ * @param time when the value was written, in milliseconds since 1970
+ */
+public record KeyedRecord(String key, byte[] value, int size, long sequence, long time) {}

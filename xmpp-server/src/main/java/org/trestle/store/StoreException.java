@@ -1,0 +1,29 @@
+package org.trestle.store;
+
+/** A read or write that the store refuses or cannot complete. Its message can be shown to a client. */
+public final class StoreException extends RuntimeException {
+    private static final long serialVersionUID = 1L;
+
+    /** The reasons, with the stanza error that fits each. */
+    public enum Reason {
+        /** An ID in a query is not in the archive: {@code item-not-found}. */
+        NOT_FOUND,
+        /** The write exceeds the quota of its owner or the maximum size of a write: {@code policy-violation}. */
+        QUOTA,
+        /** The store has reached its total limit, or the disks are full: {@code resource-constraint}. */
+        FULL,
+        /** The store is busy, has failed, or is incomplete and no other node answers: an error of type {@code wait}. */
+        UNAVAILABLE
+    }
+
+    private final Reason reason;
+
+    public StoreException(Reason reason, String message) {
+        super(message, null, false, false);
+        this.reason = reason;
+    }
+
+    public Reason reason() {
+        return reason;
+    }
+}

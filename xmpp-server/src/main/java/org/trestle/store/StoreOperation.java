@@ -1,0 +1,61 @@
+package org.trestle.store;
+
+import java.util.List;
+
+/** One write to the store. An operation that deletes or replaces affects only what earlier operations have written. */
+public sealed interface StoreOperation {
+
+    /** Adds a record to one or more archives. Its payload is stored once. */
+    record Append(List<ArchiveEntry> entries, byte[] payload) implements StoreOperation {
+        public static final int MAX_ENTRIES = 16;
+
+        public Append {
+            entries = List.copyOf(entries);
+            if (entries.isEmpty() || entries.size() > MAX_ENTRIES) {
+                throw new IllegalArgumentException("a record belongs to 1 to " + MAX_ENTRIES + " archives");
+            }
+            for (int i = 1; i < entries.size(); i++) {
+                for (int j = 0; j < i; j++) {
+                    if (entries.get(i).archive().equals(entries.get(j).archive())) {
+                        throw new IllegalArgumentException("a record cannot be added to one archive twice");
+                    }
+                }
+            }
+        }
+    }
+
+    /**
+     * Adds a record with a given ID and time, and replaces any record of the archive that has this ID. Records with
+     * equal times keep the order of their operations. A time in the future is reduced to the time of the operation.
+     */
+    record Import(ArchiveEntry entry, String id, long time, byte[] payload) implements StoreOperation {}
+
+    /**
+     * Replaces the payload of a record, in all archives that share the record, for example with the tombstone of a
+     * retracted message. Has no effect if the archive lacks the ID.
+     */
+    record Replace(ArchiveName archive, String id, byte[] payload) implements StoreOperation {}
+
+    /** Removes one record from one archive. */
+    record Remove(ArchiveName archive, String id) implements StoreOperation {}
+
+    /** Removes the records of an archive up to and including the position ({@code time}, {@code sequence}). */
+    record Trim(ArchiveName archive, long time, long sequence) implements StoreOperation {}
+
+    /** Removes the records of all archives that are older than {@code before}. */
+    record Expire(long before) implements StoreOperation {}
+
+    record Put(String owner, String key, byte[] value) implements StoreOperation {}
+
+    /** Deletes the keyed record with this key or, with {@code prefix}, all whose keys start with it. */
+    record Delete(String owner, String key, boolean prefix) implements StoreOperation {}
+
+    /** Deletes all archives and keyed records of an owner. */
+    record DeleteOwner(String owner) implements StoreOperation {}
+
+    /** Deletes everything, before a backup is restored. */
+    record Clear() implements StoreOperation {}
+
+    /** Reaches the {@link StoreListener}s of all nodes and is not stored. */
+    record Notice(String topic, byte[] payload) implements StoreOperation {}
+}
