@@ -46,6 +46,7 @@ public final class TableCatalog {
             Map.entry("of-account.standing", CONFIGURATION),
             Map.entry("of-account.rosters", CONFIGURATION),
             Map.entry("of-account.blocking", CONFIGURATION),
+            Map.entry("of-account.push", DURABLE_STATE),
             Map.entry("of-account.last-seen", DURABLE_STATE),
             Map.entry("of-account.offline", DURABLE_STATE),
             Map.entry("of-account.offline-taker", LIVE_STATE),

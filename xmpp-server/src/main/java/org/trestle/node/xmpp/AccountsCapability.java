@@ -47,6 +47,7 @@ public final class AccountsCapability implements Capability {
         verbs.addAll(new MucServiceCommands(cluster, callBridges, settings).verbs());
         verbs.addAll(new RoomAdminCommands(cluster).verbs());
         verbs.addAll(new ServiceCommands(cluster, settings).verbs());
+        verbs.addAll(new PushCommands(cluster, settings).verbs());
         return verbs;
     }
 
@@ -61,6 +62,7 @@ public final class AccountsCapability implements Capability {
         definitions.addAll(MucServiceCommands.definitions());
         definitions.addAll(RoomAdminCommands.definitions());
         definitions.addAll(ServiceCommands.definitions());
+        definitions.addAll(PushCommands.definitions());
         return definitions;
     }
 }

@@ -359,6 +359,11 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
         return true;
     }
 
+    /** Returns whether the endpoint has no stream and may wait days for its client. Thread-safe. */
+    protected boolean isSleeping() {
+        return false;
+    }
+
     /** Sends a request that the peer must answer, to check that it is alive. */
     public abstract void ping();
 

@@ -58,6 +58,8 @@ final class SessionShedder {
     private enum Rank {
         DETACHED_ANONYMOUS(55, 45),
         STALLED_ANONYMOUS(55, 45),
+        /** The client loses nothing: it finds its messages in the archives when it logs in again. */
+        LARGE_SLEEPING(70, 60),
         LARGE_ANONYMOUS(80, 70),
         SMALL_STALLED_ANONYMOUS(80, 70),
         STALLED_ACCOUNT(95, 85),
@@ -192,7 +194,7 @@ final class SessionShedder {
         for (Map.Entry<Rank, Map<Object, Owner>> entry : ranks.entrySet()) {
             Rank rank = entry.getKey();
             long excess = used - SessionMemory.percent(budget, rank.target);
-            if (rank.compareTo(Rank.STALLED_ACCOUNT) < 0 && used <= budget.limit()) {
+            if (rank.compareTo(Rank.STALLED_ACCOUNT) < 0 && rank != Rank.LARGE_SLEEPING && used <= budget.limit()) {
                 excess = Math.min(excess, anonymous - SessionMemory.percent(budget, TOLERATED_ANONYMOUS_PERCENT));
             }
             if (used > SessionMemory.percent(budget, rank.start) && excess > 0) {
@@ -225,6 +227,9 @@ final class SessionShedder {
     private static Rank rank(Endpoint endpoint, long bytes) {
         boolean large = bytes > MemoryLimits.SMALL_BACKLOG_BYTES;
         boolean stalled = endpoint.memory().isStalled();
+        if (large && endpoint.isSleeping()) {
+            return Rank.LARGE_SLEEPING;
+        }
         if (endpoint.priority() != Priority.ANONYMOUS) {
             return large && stalled ? Rank.STALLED_ACCOUNT : Rank.OTHER_ACCOUNT;
         }

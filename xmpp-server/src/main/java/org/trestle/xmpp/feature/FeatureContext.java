@@ -14,6 +14,7 @@ import org.trestle.xmpp.route.DomainService;
 import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.PresenceRules;
+import org.trestle.xmpp.session.SessionWakeup;
 import org.trestle.xmpp.session.StreamFeatures;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Stanza;
@@ -75,6 +76,12 @@ public interface FeatureContext {
 
     /** Limits the resumption timeout of these accounts; see {@link StreamFeatures#needsShortResumption}. */
     void useShortResumption(Predicate<BareJid> accounts);
+
+    /** Installs the way to wake the clients of resumable sessions. Only one feature may do so. */
+    void wakeup(SessionWakeup wakeup);
+
+    /** Returns whether a {@linkplain #serve service} of this server handles the domain. Thread-safe. */
+    boolean isServiceDomain(String domain);
 
     /** Registers stanzas to send to each client before its resource binding result. Runs on the client's event loop. */
     void beforeBindResult(Function<FullJid, List<Stanza>> stanzas);

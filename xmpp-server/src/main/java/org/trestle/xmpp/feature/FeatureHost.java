@@ -24,6 +24,7 @@ import org.trestle.xmpp.route.LocalServices;
 import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.PresenceRules;
+import org.trestle.xmpp.session.SessionWakeup;
 import org.trestle.xmpp.session.StreamFeatures;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
@@ -56,6 +57,7 @@ public final class FeatureHost implements LocalServices, StreamFeatures, Feature
     private Function<BareJid, Element> rosters =
             account -> Element.of("query", "jabber:iq:roster").build();
     private final DiscoRegistry discovery = new DiscoRegistry();
+    private SessionWakeup wakeup = SessionWakeup.NONE;
     private volatile Predicate<String> reserved = domain -> false;
     private final StreamContributions offers = new StreamContributions();
     private final List<Subscription> subscriptions = new CopyOnWriteArrayList<>();
@@ -205,6 +207,20 @@ public final class FeatureHost implements LocalServices, StreamFeatures, Feature
     @Override
     public void useShortResumption(Predicate<BareJid> accounts) {
         offers.missesSoon(accounts);
+    }
+
+    @Override
+    public void wakeup(SessionWakeup installed) {
+        wakeup = installed;
+    }
+
+    public SessionWakeup wakeup() {
+        return wakeup;
+    }
+
+    @Override
+    public boolean isServiceDomain(String domain) {
+        return services.serves(domain);
     }
 
     @Override

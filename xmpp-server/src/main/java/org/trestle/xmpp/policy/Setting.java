@@ -46,6 +46,9 @@ public record Setting<T>(String name, Function<String, @Nullable T> read, Functi
     /** Whether in-band registration (XEP-0077) is enabled. It is disabled if the row is absent. */
     public static final Setting<Boolean> REGISTRATION = new Setting<>("registration", any -> true, open -> "on");
 
+    /** Whether push notifications (XEP-0357) contain the sender and the text. They do not if the row is absent. */
+    public static final Setting<Boolean> PUSH_CONTENT = new Setting<>("push.content", any -> true, included -> "on");
+
     /** Returns the setting with the contact addresses for a role (XEP-0157). They must not contain spaces. */
     public static Setting<List<String>> contact(String role) {
         return new Setting<>("contact." + role, text -> List.of(text.split(" ")), all -> String.join(" ", all));

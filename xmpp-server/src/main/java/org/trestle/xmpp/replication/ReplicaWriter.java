@@ -2,6 +2,7 @@ package org.trestle.xmpp.replication;
 
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Deque;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -179,6 +180,13 @@ final class ReplicaWriter implements StreamReplication {
                 soleCopies.add(new SoleCopy(sent.stanza(), origin.sequenceId(), origin.sequenceNumber()));
                 replicator.whenReplicated(session, soleCopies::poll);
             }
+        }
+    }
+
+    @Override
+    public void removeUnsent(BitSet ages) {
+        if (isWriting()) {
+            SessionReplica.writeRemoved(replicator.nextRecord(session), ages);
         }
     }
 

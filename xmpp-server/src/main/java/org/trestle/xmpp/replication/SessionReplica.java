@@ -6,6 +6,7 @@ import io.netty.buffer.Unpooled;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Deque;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -30,6 +31,9 @@ final class SessionReplica {
     private static final int COUNTS = 4;
     private static final int PRESENT = 5;
     private static final int ABSENT = 6;
+
+    /** Written only for sleeping sessions, which exist from feature level 5. */
+    private static final int REMOVED = 16;
 
     // The heap of the objects around the bytes of a replica, of a queued stanza, and of a presence record.
     private static final int REPLICA_OVERHEAD_BYTES = 640;
@@ -137,6 +141,11 @@ final class SessionReplica {
         out.setInt(lengthIndex, out.writerIndex() - lengthIndex - Integer.BYTES);
     }
 
+    static void writeRemoved(ByteBuf out, BitSet ages) {
+        out.writeByte(REMOVED);
+        bytes(out, ages.toByteArray());
+    }
+
     static void writeCounts(ByteBuf out, int handled, int acknowledged) {
         out.writeByte(COUNTS).writeInt(handled).writeInt(acknowledged);
     }
@@ -168,9 +177,21 @@ final class SessionReplica {
                 handled = in.readInt();
                 acknowledge(in.readInt());
             }
+            case REMOVED -> remove(BitSet.valueOf(bytes(in)));
             case PRESENT -> present(true, new PresenceSender(StanzaCodec.text(in), StanzaCodec.text(in)));
             case ABSENT -> present(false, new PresenceSender(StanzaCodec.text(in), StanzaCodec.text(in)));
             default -> throw new IllegalArgumentException("unknown replication record type " + kind);
+        }
+    }
+
+    private void remove(BitSet ages) {
+        for (int age = unacknowledged.size() - 1; age >= 0; age--) {
+            byte[] sent = unacknowledged.remove();
+            if (ages.get(age)) {
+                bytes -= sent.length;
+            } else {
+                unacknowledged.add(sent);
+            }
         }
     }
 

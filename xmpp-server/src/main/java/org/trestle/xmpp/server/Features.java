@@ -34,6 +34,7 @@ import org.trestle.xmpp.feature.muc.selfping.SelfPingFeature;
 import org.trestle.xmpp.feature.muc.vcard.VCardFeature;
 import org.trestle.xmpp.feature.offline.OfflineFeature;
 import org.trestle.xmpp.feature.ping.PingFeature;
+import org.trestle.xmpp.feature.push.PushFeature;
 import org.trestle.xmpp.feature.register.RegisterFeature;
 import org.trestle.xmpp.feature.roster.RosterFeature;
 import org.trestle.xmpp.feature.stanzaid.StanzaIdFeature;
@@ -59,6 +60,7 @@ public final class Features {
                 new StanzaIdFeature(),
                 new OfflineFeature(),
                 new CsiFeature(),
+                new PushFeature(),
                 new DiscoFeature(),
                 new ExtDiscoFeature(),
                 new VersionFeature(),

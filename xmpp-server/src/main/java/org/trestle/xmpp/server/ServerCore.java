@@ -203,6 +203,7 @@ final class ServerCore {
                 history,
                 directory::appliedIndex,
                 features::needsShortResumption,
+                features.wakeup(),
                 replicator::newWriter);
         SessionContext sessionContext = new SessionContext(
                 context, router.failover(), features.rules(), features::nonza, streamManagers::create);

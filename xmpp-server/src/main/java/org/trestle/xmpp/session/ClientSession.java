@@ -336,6 +336,11 @@ public final class ClientSession extends Endpoint {
         return !isDetached();
     }
 
+    @Override
+    protected boolean isSleeping() {
+        return manager.isSleeping();
+    }
+
     /** Returns whether the session has lost its connection and is waiting to be resumed. Thread-safe. */
     public boolean isDetached() {
         return lifecycle.connection() == Connection.DETACHED;

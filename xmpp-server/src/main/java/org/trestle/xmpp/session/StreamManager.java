@@ -18,6 +18,9 @@ public interface StreamManager extends StreamManagement {
     /** Returns whether the session can outlive its connection. Thread-safe. */
     boolean isResumable();
 
+    /** Returns whether the session is detached with the long timeout of a {@link SessionWakeup}. Thread-safe. */
+    boolean isSleeping();
+
     /**
      * Sends a stanza and keeps it until the client acknowledges it. Returns false if stream management is disabled and the stream
      * has closed.

@@ -1,6 +1,7 @@
 package org.trestle.xmpp.sm;
 
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.IntConsumer;
@@ -12,6 +13,7 @@ import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.policy.StreamManagementLimits;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.SessionLifecycle;
+import org.trestle.xmpp.session.SessionWakeup;
 import org.trestle.xmpp.session.StreamManager;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -35,6 +37,12 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
 
     private static final int ACK_REQUEST_BYTES = 64 * 1024;
 
+    /** A client that leaves an acknowledgement request unanswered for this long is woken, long before it is disconnected. */
+    private static final Duration WAKE_AFTER_SILENCE = Duration.ofSeconds(5);
+
+    /** Queued stanzas that are older than this have already been reported to the {@link SessionWakeup}, perhaps on another node. */
+    private static final Duration WAKE_MAX_AGE = Duration.ofMinutes(1);
+
     private enum Mode {
         /** The client has not enabled stream management. */
         DISABLED,
@@ -55,6 +63,8 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
     private volatile Duration timeout = Duration.ZERO;
     private boolean ackRequested;
     private boolean resending;
+    private boolean silent;
+    private volatile @Nullable SleepState sleep;
     private long ackRequestedAtNanos;
     private int detachCount;
     private Timers.@Nullable Timer expiryTimer;
@@ -150,11 +160,37 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
         replication.replicate(sent, source, origin);
         if (!session.isDetached()) {
             send(stanza);
-        } else if (isQueueFull()) {
+            if (silent) {
+                shared.wakeup().unread(session, stanza);
+            } else if (session.hasCsiQueue()) {
+                shared.wakeup().sentWhileInactive(session, stanza);
+            }
+            return true;
+        }
+        SleepState sleeping = sleep;
+        shared.wakeup().unread(session, stanza);
+        if (sleeping != null) {
+            sleeping.queueGrew();
+        }
+        if (isQueueFull()) {
             context.meters().detachedQueueFull();
             session.end(null);
         }
         return true;
+    }
+
+    private void reportUnread() {
+        Instant oldest = context.timers().now().minus(WAKE_MAX_AGE);
+        for (UnacknowledgedQueue.SentStanza sent : unacknowledged.all()) {
+            if (sent.at().isAfter(oldest)) {
+                shared.wakeup().unread(session, sent.stanza());
+            }
+        }
+    }
+
+    @Override
+    public boolean isSleeping() {
+        return sleep != null;
     }
 
     private void send(Stanza stanza) {
@@ -207,6 +243,10 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
         }
         if (ackRequested) {
             long now = context.nanos();
+            if (!silent && now - ackRequestedAtNanos >= WAKE_AFTER_SILENCE.toNanos()) {
+                silent = true;
+                reportUnread();
+            }
             long limit = context.limits().pingTimeout().toNanos();
             return now - ackRequestedAtNanos > limit && now - session.lastReceivedNanos() > limit;
         }
@@ -240,6 +280,7 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
         // acknowledgement has just released their memory from the budget, so they must be sent now.
         replication.releaseWithheld(unacknowledged.size());
         ackRequested = false;
+        silent = false;
         replication.countsChanged();
         requestAckIfDue();
         session.writable();
@@ -254,6 +295,7 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
         timeout = resumptionTimeout;
         replication.start();
         if (clientConnected) {
+            SleepState.end(session);
             resend();
         } else {
             detach();
@@ -293,15 +335,27 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
         int detachNumber = ++detachCount;
         expiryTimer = context.timers()
                 .after(
-                        timeout,
+                        startSleepIfWakeable(),
                         () -> session.onLoop(() -> {
                             if (session.isDetached() && detachNumber == detachCount) {
                                 context.meters().resumptionExpired();
                                 session.end(null);
                             }
                         }));
+        reportUnread();
         context.meters().detached();
         session.onDisconnected();
+    }
+
+    /** Returns how long the detached session waits for its client. A client that asked for a short timeout keeps it. */
+    private Duration startSleepIfWakeable() {
+        Duration sleepTimeout = shared.wakeup().sleepTimeout(session);
+        if (sleepTimeout.compareTo(timeout) <= 0 || timeout.compareTo(limits.resumption()) < 0) {
+            return timeout;
+        }
+        SleepState sleeping = new SleepState(this);
+        sleep = sleeping;
+        return sleeping.remaining(sleepTimeout, context.timers().now());
     }
 
     /**
@@ -332,6 +386,8 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
         session.lifecycle().attach();
         ackRequested = false;
         cancelExpiry();
+        sleep = null;
+        SleepState.end(session);
         session.attachStream(other);
         resend();
         session.setCsiQueue(null);

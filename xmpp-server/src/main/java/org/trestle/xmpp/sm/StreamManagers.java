@@ -9,6 +9,7 @@ import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.policy.StreamManagementLimits;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.FailoverRouting;
+import org.trestle.xmpp.session.SessionWakeup;
 import org.trestle.xmpp.session.StreamManager;
 
 /**
@@ -24,6 +25,7 @@ public record StreamManagers(
         ResumptionHistory history,
         LongSupplier position,
         Predicate<BareJid> needsShortResumption,
+        SessionWakeup wakeup,
         Function<ResumableStream, StreamReplication> replication) {
 
     public StreamManager create(ClientSession session) {

@@ -1,5 +1,6 @@
 package org.trestle.xmpp.sm;
 
+import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.endpoint.StanzaSource;
@@ -23,6 +24,9 @@ public interface StreamReplication extends SessionReplication {
 
     /** Replicates an outbound stanza that has been added to the unacknowledged queue. */
     void replicate(UnacknowledgedQueue.SentStanza sent, @Nullable StanzaSource source, StanzaOrigin origin);
+
+    /** Replicates the removal of stanzas from the unacknowledged queue. Bit 0 stands for the newest stanza. */
+    void removeUnsent(BitSet ages);
 
     /** Schedules the replication of the handled and acknowledged counts. */
     void countsChanged();

@@ -2,6 +2,7 @@ package org.trestle.xmpp.sm;
 
 import java.time.Instant;
 import java.util.ArrayDeque;
+import java.util.BitSet;
 import java.util.List;
 import java.util.Queue;
 import java.util.function.Consumer;
@@ -70,6 +71,19 @@ public final class UnacknowledgedQueue {
             release.accept(stanza);
         }
         return true;
+    }
+
+    /** Removes stanzas that were never written to a connection. Bit 0 stands for the newest stanza. */
+    void removeUnsent(BitSet ages) {
+        for (int age = queue.size() - 1; age >= 0; age--) {
+            SentStanza sent = queue.remove();
+            if (ages.get(age)) {
+                bytes -= sent.stanza().footprint();
+                release.accept(sent.stanza());
+            } else {
+                queue.add(sent);
+            }
+        }
     }
 
     /** Returns the number of stanzas sent so far. */

@@ -46,6 +46,14 @@ final class ManualTimers implements Timers {
         now = end;
     }
 
+    /** Like {@link #advance}, but a periodic task runs once instead of once per period, so that days pass quickly. */
+    void jump(Duration by) {
+        now += by.toNanos();
+        for (Task next = due(now); next != null; next = due(now)) {
+            next.run.run();
+        }
+    }
+
     private Task due(long end) {
         synchronized (tasks) {
             Task next = tasks.stream()

@@ -21,8 +21,8 @@ abstract class ReplicatedClusterFixture {
             1_000,
             Duration.ofMillis(250),
             Duration.ofSeconds(60),
-            Duration.ofHours(1),
-            Duration.ofHours(1));
+            Duration.ofDays(30),
+            Duration.ofDays(30));
 
     TestCluster cluster;
     Peer alice;

@@ -1,0 +1,66 @@
+package org.trestle.node.xmpp;
+
+import java.util.List;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.node.console.Await;
+import org.trestle.node.console.CommandDefinition;
+import org.trestle.node.console.Confirmation;
+import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.Fields;
+import org.trestle.node.console.ReadBarrier;
+import org.trestle.node.console.Request;
+import org.trestle.node.console.Schema;
+import org.trestle.node.settings.SharedSettings;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.xmpp.policy.Setting;
+
+/** The {@code xmpp push} commands, which decide what push notifications (XEP-0357) reveal. */
+public final class PushCommands {
+    private static final Fields<Boolean> CONTENT =
+            Fields.<Boolean>of().with("Sender and text in notifications", "content", Schema.FLAG, included -> included);
+
+    private final Cluster cluster;
+    private final SharedSettings settings;
+
+    public PushCommands(Cluster cluster, SharedSettings settings) {
+        this.cluster = cluster;
+        this.settings = settings;
+    }
+
+    public List<ConsoleCommand<?>> verbs() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<PushCommands, ?>> definitions() {
+        return List.of(
+                CommandDefinition.readOnly(
+                        "xmpp push content",
+                        "",
+                        "shows whether push notifications contain the sender and the text",
+                        CONTENT,
+                        PushCommands::show),
+                CommandDefinition.change(
+                        "xmpp push content enable",
+                        "",
+                        "includes the sender and the text in push notifications",
+                        (commands, request) -> commands.include(true)),
+                CommandDefinition.change(
+                        "xmpp push content disable",
+                        "",
+                        "omits the sender and the text from push notifications",
+                        (commands, request) -> commands.include(false)));
+    }
+
+    private boolean show(Request request) {
+        ReadBarrier.await(cluster, request);
+        return settings.get(Setting.PUSH_CONTENT) != null;
+    }
+
+    private Confirmation include(boolean included) throws ConsoleException {
+        Await.appliedEverywhere(cluster, settings.set(Setting.PUSH_CONTENT, included ? true : null));
+        return Confirmation.of(
+                included
+                        ? "push notifications contain the sender and the start of unencrypted text; the operators of the push services can read both"
+                        : "push notifications contain neither the sender nor the text");
+    }
+}

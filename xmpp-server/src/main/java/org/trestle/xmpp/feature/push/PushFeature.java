@@ -1,0 +1,74 @@
+package org.trestle.xmpp.feature.push;
+
+import org.trestle.cluster.api.Cluster;
+import org.trestle.xmpp.feature.AccountsOnlyIqHandler;
+import org.trestle.xmpp.feature.Feature;
+import org.trestle.xmpp.feature.FeatureContext;
+import org.trestle.xmpp.feature.FeatureInfo;
+import org.trestle.xmpp.feature.FeatureServices;
+import org.trestle.xmpp.feature.Scope;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.xml.Element;
+
+/** Implements the server's side of XEP-0357. A notification contains neither the sender nor the text unless an operator enables that. */
+public final class PushFeature implements Feature {
+    static final String NAMESPACE = "urn:xmpp:push:0";
+
+    @Override
+    public FeatureInfo info() {
+        return new FeatureInfo("XEP-0357", "Push Notifications", "0.4.1");
+    }
+
+    @Override
+    public void install(FeatureContext context) {
+        FeatureServices services = context.services();
+        PushRegistrationStore store =
+                new PushRegistrationStore(services.cluster().tables());
+        PushPublisher publisher = new PushPublisher(context, store);
+        PushTriggers triggers =
+                new PushTriggers(store, publisher, services.cluster().directory());
+        PushRequests requests = new PushRequests(context, store);
+        context.untilClosed(store.watch());
+        context.disco(NAMESPACE, Scope.ACCOUNT);
+        context.iq(
+                Iq.Type.SET,
+                "enable",
+                NAMESPACE,
+                Scope.ACCOUNT,
+                new AccountsOnlyIqHandler(services.accounts(), requests::enable));
+        context.iq(Iq.Type.SET, "disable", NAMESPACE, Scope.ACCOUNT, requests::disable);
+        context.iqResponses(PushPublisher.ID_PREFIX, publisher::answered);
+        context.wakeup(triggers);
+        context.route().filter((stanza, source) -> {
+            if (stanza instanceof Message message
+                    && "pubsub".equals(message.content().firstName())) {
+                removeIfRevoked(message, store);
+            }
+            return null;
+        });
+    }
+
+    /** Nodes of earlier releases cannot replicate a sleeping session. */
+    static boolean isAvailable(FeatureServices services) {
+        return services.cluster().level() >= Cluster.RESOURCE_LIMITS;
+    }
+
+    /** Removes a registration if the message is its service's announcement that it is no longer valid (XEP-0357 8). */
+    private static void removeIfRevoked(Message message, PushRegistrationStore store) {
+        Jid service = message.from();
+        if (service == null || !(message.to() instanceof BareJid account)) {
+            return;
+        }
+        Element pubsub = message.child("pubsub", PushPublisher.PUBSUB);
+        Element affiliation = pubsub == null ? null : pubsub.child("affiliation", PushPublisher.PUBSUB);
+        if (pubsub != null && affiliation != null && "none".equals(affiliation.attribute("affiliation"))) {
+            String node = pubsub.attribute("node");
+            if (store.of(account).stream().anyMatch(each -> each.isFor(service, node))) {
+                store.remove(account, service, node, null);
+            }
+        }
+    }
+}

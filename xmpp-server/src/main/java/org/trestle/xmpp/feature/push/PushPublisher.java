@@ -1,0 +1,158 @@
+package org.trestle.xmpp.feature.push;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicLong;
+import org.trestle.xmpp.feature.FeatureContext;
+import org.trestle.xmpp.form.DataForm;
+import org.trestle.xmpp.form.Field;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.policy.Setting;
+import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.xml.Element;
+import org.trestle.xmpp.xml.Namespaces;
+
+/** Publishes notifications to push services (XEP-0357 7), and removes a registration that its service keeps rejecting. Thread-safe. */
+final class PushPublisher {
+    static final String ID_PREFIX = "push";
+    static final String PUBSUB = "http://jabber.org/protocol/pubsub";
+
+    /** A registration is removed after this many consecutive permanent errors, as counted by one node. */
+    static final int MAX_REJECTIONS = 16;
+
+    /** Push services give a notification high priority only if it has a body, so this text stands in for the real one. */
+    static final String PLACEHOLDER = "New message";
+
+    private static final int MAX_TRACKED = 20_000;
+    private static final String STANZA_ERRORS = "urn:ietf:params:xml:ns:xmpp-stanzas";
+
+    private record Device(BareJid account, Jid service, String node) {}
+
+    private final FeatureContext context;
+    private final PushRegistrationStore store;
+    private final MeterRegistry registry;
+    private final PushThrottle<Device> throttle;
+
+    private final AtomicLong numbers = new AtomicLong();
+
+    /** Forgets its oldest entry when it is full. Guarded by this object's lock. */
+    private final Map<String, Integer> rejections = new LinkedHashMap<>();
+
+    PushPublisher(FeatureContext context, PushRegistrationStore store) {
+        this.context = context;
+        this.store = store;
+        this.registry = context.services().registry();
+        this.throttle = new PushThrottle<>(context.services().timers(), this::publish);
+        for (String result : List.of("sent", "accepted", "failed", "dropped")) {
+            registry.counter("xmpp.push.notifications", "result", result);
+        }
+    }
+
+    void notify(BareJid account, PushRegistration registration, PushEvent event) {
+        if (!throttle.submit(new Device(account, registration.service(), registration.node()), event)) {
+            count("dropped");
+        }
+    }
+
+    /** Reads the registration again, because it may have been removed while the notification was deferred. */
+    private void publish(Device device, PushEvent event) {
+        for (PushRegistration registration : store.of(device.account())) {
+            if (registration.isFor(device.service(), device.node())) {
+                String id =
+                        ID_PREFIX + "-" + registration.fingerprint(device.account()) + "-" + numbers.incrementAndGet();
+                count("sent");
+                Iq request = Iq.of(
+                        Iq.Type.SET,
+                        Jid.of(device.account().domain()),
+                        device.service(),
+                        id,
+                        content(registration, event));
+                // The caller may be in the middle of delivering a stanza, so the request is routed in a later task.
+                context.services()
+                        .cluster()
+                        .bus()
+                        .loop()
+                        .execute(() -> context.router().route(request, null));
+            }
+        }
+    }
+
+    private Element content(PushRegistration registration, PushEvent event) {
+        boolean withContent =
+                Setting.PUSH_CONTENT.get(context.services().cluster().tables()) != null;
+        String body = withContent && event.body() != null ? event.body() : PLACEHOLDER;
+        List<Field> fields = new ArrayList<>();
+        fields.add(Field.result("message-count", List.of("1")));
+        fields.add(Field.result("last-message-body", List.of(body)));
+        if (withContent) {
+            fields.add(Field.result("last-message-sender", List.of(event.sender())));
+        }
+        Element summary = DataForm.of(DataForm.Type.SUBMIT, "urn:xmpp:push:summary", null, null, fields)
+                .element();
+        Element notification =
+                Element.of("notification", PushFeature.NAMESPACE).child(summary).build();
+        Element.Builder pubsub = Element.of("pubsub", PUBSUB)
+                .child(Element.of("publish", PUBSUB)
+                        .attribute("node", registration.node().isEmpty() ? null : registration.node())
+                        .child(Element.of("item", PUBSUB).child(notification).build())
+                        .build());
+        if (!registration.options().isEmpty()) {
+            pubsub.child(Element.of("publish-options", PUBSUB)
+                    .child(Element.parse(registration.options()))
+                    .build());
+        }
+        return pubsub.build();
+    }
+
+    /** Handles the response of a push service. It can arrive at any node, so its ID identifies the registration. */
+    void answered(Iq response) {
+        String fingerprint = response.id().split("-", -1)[1];
+        BareJid account = store.owner(fingerprint);
+        if (account == null) {
+            return;
+        }
+        for (PushRegistration registration : store.of(account)) {
+            if (registration.service().equals(response.from())
+                    && registration.fingerprint(account).equals(fingerprint)) {
+                count(response.isError() ? "failed" : "accepted");
+                if (reachesRejectionLimit(fingerprint, response)) {
+                    store.remove(account, registration.service(), registration.node(), null);
+                }
+            }
+        }
+    }
+
+    private synchronized boolean reachesRejectionLimit(String fingerprint, Iq response) {
+        if (!response.isError()) {
+            rejections.remove(fingerprint);
+        }
+        if (!isRejection(response)) {
+            return false;
+        }
+        if (rejections.merge(fingerprint, 1, Integer::sum) >= MAX_REJECTIONS) {
+            rejections.remove(fingerprint);
+            return true;
+        }
+        if (rejections.size() > MAX_TRACKED) {
+            rejections.remove(rejections.keySet().iterator().next());
+        }
+        return false;
+    }
+
+    /** A temporary error, or a service that cannot be reached, says nothing about the registration. */
+    private static boolean isRejection(Iq response) {
+        Element error = response.isError() ? response.child("error", Namespaces.CLIENT) : null;
+        return error != null
+                && !"wait".equals(error.attribute("type"))
+                && error.child("remote-server-not-found", STANZA_ERRORS) == null
+                && error.child("remote-server-timeout", STANZA_ERRORS) == null;
+    }
+
+    private void count(String result) {
+        registry.counter("xmpp.push.notifications", "result", result).increment();
+    }
+}

@@ -1,0 +1,145 @@
+package org.trestle.xmpp.feature.push;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.cluster.api.ByteFormat;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.Tables;
+import org.trestle.xmpp.endpoint.ResumptionHooks;
+import org.trestle.xmpp.feature.AccountTaskQueue;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+
+/** Stores the push registrations of each account in one replicated row, oldest first. Thread-safe. */
+final class PushRegistrationStore {
+    /** A further registration replaces the oldest, because an app that is uninstalled does not remove its own. */
+    static final int MAX_PER_ACCOUNT = 10;
+
+    private static final String TABLE = Accounts.DATA_TABLE_PREFIX + "push";
+    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final int MAX_ATTEMPTS = 10;
+
+    private final Tables tables;
+    private final AccountTaskQueue queue = new AccountTaskQueue();
+    private final Map<String, BareJid> owners = new ConcurrentHashMap<>();
+
+    PushRegistrationStore(Tables tables) {
+        this.tables = tables;
+    }
+
+    /** Starts to maintain the index for {@link #owner}. */
+    Subscription watch() {
+        Subscription subscription = tables.watch(TABLE, this::index);
+        tables.rows(TABLE).forEach(row -> index(null, row));
+        return subscription;
+    }
+
+    private void index(@Nullable Row before, @Nullable Row after) {
+        if (before != null) {
+            decode(before).forEach(each -> owners.remove(each.fingerprint(BareJid.of(before.key()))));
+        }
+        if (after != null) {
+            BareJid account = BareJid.of(after.key());
+            decode(after).forEach(each -> owners.put(each.fingerprint(account), account));
+        }
+    }
+
+    /** Returns the account of the registration with this {@linkplain PushRegistration#fingerprint fingerprint}. */
+    @Nullable
+    BareJid owner(String fingerprint) {
+        return owners.get(fingerprint);
+    }
+
+    List<PushRegistration> of(BareJid account) {
+        return decode(tables.get(TABLE, account.toString()));
+    }
+
+    /** Adds or updates a registration. Apps repeat theirs at every login, which writes nothing if it is unchanged. */
+    CompletionStage<Void> put(BareJid account, PushRegistration registration, ResumptionHooks session) {
+        return update(account, session, before -> {
+            if (before.contains(registration)) {
+                return before;
+            }
+            List<PushRegistration> after =
+                    without(before, each -> each.isFor(registration.service(), registration.node()));
+            after.add(registration);
+            return after.subList(Math.max(0, after.size() - MAX_PER_ACCOUNT), after.size());
+        });
+    }
+
+    /** Removes the registration for a node, or all registrations at the service if the node is null. */
+    CompletionStage<Void> remove(
+            BareJid account, Jid service, @Nullable String node, @Nullable ResumptionHooks session) {
+        return update(account, session, before -> without(before, each -> each.isFor(service, node)));
+    }
+
+    private static List<PushRegistration> without(List<PushRegistration> all, Predicate<PushRegistration> unwanted) {
+        List<PushRegistration> rest = new ArrayList<>(all);
+        rest.removeIf(unwanted);
+        return rest;
+    }
+
+    private CompletionStage<Void> update(
+            BareJid account, @Nullable ResumptionHooks session, UnaryOperator<List<PushRegistration>> edit) {
+        return queue.submit(account, () -> attempt(account.toString(), session, edit, 1));
+    }
+
+    private CompletionStage<Void> attempt(
+            String key, @Nullable ResumptionHooks session, UnaryOperator<List<PushRegistration>> edit, int number) {
+        Row row = tables.get(TABLE, key);
+        List<PushRegistration> before = decode(row);
+        List<PushRegistration> after = edit.apply(before);
+        if (after.equals(before)) {
+            return CompletableFuture.completedFuture(null);
+        }
+        if (number > MAX_ATTEMPTS) {
+            return CompletableFuture.failedFuture(
+                    new ClusterUnavailableException("other nodes keep changing the account's push registrations"));
+        }
+        long version = row == null ? Change.ABSENT : row.version();
+        Change change = (after.isEmpty()
+                        ? Change.of().delete(TABLE, key, version)
+                        : Change.of().put(TABLE, key, encode(after), version))
+                .build();
+        return (session == null ? tables.commit(change) : session.commit(tables, change))
+                .thenCompose(outcome -> outcome.applied()
+                        ? CompletableFuture.completedFuture(null)
+                        : attempt(key, session, edit, number + 1));
+    }
+
+    private static byte[] encode(List<PushRegistration> registrations) {
+        return FORMAT.write(out -> {
+            out.writeByte(registrations.size());
+            for (PushRegistration each : registrations) {
+                out.writeUTF(each.service().toString());
+                out.writeUTF(each.node());
+                out.writeUTF(each.options());
+                out.writeUTF(each.resource());
+            }
+        });
+    }
+
+    private static List<PushRegistration> decode(@Nullable Row row) {
+        if (row == null) {
+            return List.of();
+        }
+        return FORMAT.read(row.value(), in -> {
+            List<PushRegistration> registrations = new ArrayList<>();
+            for (int count = in.readUnsignedByte(); count > 0; count--) {
+                registrations.add(new PushRegistration(Jid.of(in.readUTF()), in.readUTF(), in.readUTF(), in.readUTF()));
+            }
+            return registrations;
+        });
+    }
+}

@@ -1,0 +1,76 @@
+package org.trestle.xmpp.feature.push;
+
+import java.time.Duration;
+import java.util.List;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Directory;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.session.Availability;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.SessionWakeup;
+import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Stanza;
+
+/**
+ * Decides when a device is notified. The node that has a device's session notifies it of what the session cannot deliver. For a
+ * device without a session, the node that has stored the message does so.
+ */
+final class PushTriggers implements SessionWakeup {
+    static final Duration SLEEP_TIMEOUT = Duration.ofDays(3);
+
+    private final PushRegistrationStore store;
+    private final PushPublisher publisher;
+    private final Directory directory;
+
+    PushTriggers(PushRegistrationStore store, PushPublisher publisher, Directory directory) {
+        this.store = store;
+        this.publisher = publisher;
+        this.directory = directory;
+    }
+
+    @Override
+    public Duration sleepTimeout(ClientSession session) {
+        return registrations(session).isEmpty() ? Duration.ZERO : SLEEP_TIMEOUT;
+    }
+
+    @Override
+    public void unread(ClientSession session, Stanza stanza) {
+        notify(session, stanza, false);
+    }
+
+    /** An inactive client's connection may be dead without the server knowing it, and a call cannot wait for a timeout. */
+    @Override
+    public void sentWhileInactive(ClientSession session, Stanza stanza) {
+        notify(session, stanza, true);
+    }
+
+    private void notify(ClientSession session, Stanza stanza, boolean callsOnly) {
+        BareJid account = session.address().bareJid();
+        List<PushRegistration> registrations = stanza instanceof Message ? registrations(session) : List.of();
+        PushEvent event = registrations.isEmpty() ? null : PushEvent.of(stanza, account);
+        if (event != null && (event.call() || !callsOnly)) {
+            registrations.forEach(each -> publisher.notify(account, each, event));
+        }
+    }
+
+    private List<PushRegistration> registrations(ClientSession session) {
+        return store.of(session.address().bareJid()).stream()
+                .filter(each -> each.resource().equals(session.address().resource()))
+                .toList();
+    }
+
+    /** Notifies the devices that do not receive messages at present of one that was archived or stored for their account. */
+    void stored(BareJid account, Message message) {
+        List<PushRegistration> registrations = store.of(account);
+        PushEvent event = registrations.isEmpty() ? null : PushEvent.of(message, account);
+        if (event == null) {
+            return;
+        }
+        for (PushRegistration registration : registrations) {
+            Binding session = directory.binding(account.toString(), registration.resource());
+            if (session == null || !(Availability.isAvailable(session) || Availability.wantsCarbons(session))) {
+                publisher.notify(account, registration, event);
+            }
+        }
+    }
+}

@@ -1,0 +1,33 @@
+package org.trestle.xmpp.session;
+
+import java.time.Duration;
+import org.trestle.xmpp.stanza.Stanza;
+
+/**
+ * Wakes the client of a resumable session through another channel, such as a push notification. A session whose client can be
+ * woken is called <em>sleeping</em> while it is detached. All methods run on the session's event loop.
+ */
+public interface SessionWakeup {
+    /** Wakes no client. */
+    SessionWakeup NONE = new SessionWakeup() {
+        @Override
+        public Duration sleepTimeout(ClientSession session) {
+            return Duration.ZERO;
+        }
+
+        @Override
+        public void unread(ClientSession session, Stanza stanza) {}
+
+        @Override
+        public void sentWhileInactive(ClientSession session, Stanza stanza) {}
+    };
+
+    /** Returns how long the session stays resumable while it is detached, or zero if its client cannot be woken. */
+    Duration sleepTimeout(ClientSession session);
+
+    /** Reports a stanza that the client is not reading, because its connection is closed or does not respond. */
+    void unread(ClientSession session, Stanza stanza);
+
+    /** Reports a stanza that was sent to a connected client which has declared itself inactive (XEP-0352). */
+    void sentWhileInactive(ClientSession session, Stanza stanza);
+}
