@@ -3,6 +3,7 @@ package org.trestle.deploy.bench.xmpp;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
+import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
 /** A room and its logged-in users, who are spread evenly over the server's nodes. */
 final class BenchmarkRoom {

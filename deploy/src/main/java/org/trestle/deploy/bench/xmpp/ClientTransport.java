@@ -1,6 +1,7 @@
 package org.trestle.deploy.bench.xmpp;
 
 import java.net.InetSocketAddress;
+import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
 /** The transport that clients use. */
 enum ClientTransport {

@@ -4,6 +4,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
+import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
 /** Builds client WebSocket frames (RFC 6455 5.2) that are encoded once and sent repeatedly. */
 final class ClientWebSocketFrames {

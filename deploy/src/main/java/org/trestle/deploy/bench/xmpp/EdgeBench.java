@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.deploy.bench.HostDescription;
 import org.trestle.deploy.bench.ResourceUsage;
 import org.trestle.deploy.bench.ServerProcess;
+import org.trestle.deploy.bench.server.TrestleXmppServer;
 
 /** Compares the CPU time per message of an edge with that of HAProxy, and measures the edge's memory per idle connection. */
 public final class EdgeBench {

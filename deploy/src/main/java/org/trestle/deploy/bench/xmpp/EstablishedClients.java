@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
+import org.trestle.deploy.bench.server.RosterAccounts;
 
 /** Clients that logged in before an overload. Each sends itself a message twice a second and measures the round trip. */
 final class EstablishedClients implements AutoCloseable {

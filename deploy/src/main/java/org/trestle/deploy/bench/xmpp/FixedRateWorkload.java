@@ -8,6 +8,9 @@ import java.util.concurrent.TimeUnit;
 import org.trestle.deploy.bench.PerformanceTarget;
 import org.trestle.deploy.bench.ResourceUsage;
 import org.trestle.deploy.bench.Workload;
+import org.trestle.deploy.bench.client.LatencyHistogram;
+import org.trestle.deploy.bench.server.TrestleXmppServer;
+import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
 /** Sends 1,000 messages per second in an open loop. Latency is measured from the scheduled send time. */
 final class FixedRateWorkload implements Workload<XmppBenchmarkServer> {
@@ -43,7 +46,7 @@ final class FixedRateWorkload implements Workload<XmppBenchmarkServer> {
 
     @Override
     public List<PerformanceTarget> targets() {
-        return List.of(PerformanceTarget.atMost(XmppBench.TRESTLE, TARGET_MICROS));
+        return List.of(PerformanceTarget.atMost(TrestleXmppServer.ONE_NODE, TARGET_MICROS));
     }
 
     @Override
@@ -87,7 +90,7 @@ final class FixedRateWorkload implements Workload<XmppBenchmarkServer> {
                     new SecondaryResult(
                             "p99 ms",
                             latencies.percentile(0.99),
-                            List.of(PerformanceTarget.atMost(XmppBench.TRESTLE, P99_AIM))));
+                            List.of(PerformanceTarget.atMost(TrestleXmppServer.ONE_NODE, P99_AIM))));
         }
     }
 }

@@ -7,6 +7,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Locale;
 import org.trestle.deploy.bench.ServerProcess;
+import org.trestle.deploy.bench.server.TrestleXmppServer;
 
 /** A process that forwards the clients of one node: an edge, or HAProxy in TCP mode. Both use their default thread counts. */
 final class ForwardingProxy implements AutoCloseable {

@@ -6,6 +6,8 @@ import java.util.Locale;
 import org.trestle.deploy.bench.PerformanceTarget;
 import org.trestle.deploy.bench.ResourceUsage;
 import org.trestle.deploy.bench.Workload;
+import org.trestle.deploy.bench.server.TrestleXmppServer;
+import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
 /** Measures the memory of idle, logged-in clients. */
 final class IdleMemoryWorkload implements Workload<XmppBenchmarkServer> {
@@ -51,7 +53,7 @@ final class IdleMemoryWorkload implements Workload<XmppBenchmarkServer> {
             case TLS -> 25;
             case WEB_SOCKET -> 30;
         };
-        return List.of(PerformanceTarget.atMost(XmppBench.TRESTLE, targetKib));
+        return List.of(PerformanceTarget.atMost(TrestleXmppServer.ONE_NODE, targetKib));
     }
 
     @Override

@@ -12,6 +12,7 @@ import java.util.Iterator;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
+import org.trestle.deploy.bench.client.ScramClient;
 
 /** One client that logs in with STARTTLS, SCRAM-SHA-1 and resource binding, then ends its stream. It never retries. */
 final class LoginAttempt extends ChannelInboundHandlerAdapter {

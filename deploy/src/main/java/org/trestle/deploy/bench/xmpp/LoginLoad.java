@@ -27,6 +27,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 import org.trestle.deploy.bench.xmpp.LoginAttempt.Outcome;
 
 /** Generates logins at one node from 4,096 loopback addresses, either at a fixed rate or with a fixed concurrency. */

@@ -12,6 +12,9 @@ import java.util.concurrent.TimeUnit;
 import org.trestle.deploy.bench.PerformanceTarget;
 import org.trestle.deploy.bench.ResourceUsage;
 import org.trestle.deploy.bench.Workload;
+import org.trestle.deploy.bench.server.RosterAccounts;
+import org.trestle.deploy.bench.server.TrestleXmppServer;
+import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
 /**
  * Simulates the start of a workday. All users log in at even intervals within ten seconds, fetch their rosters, send
@@ -47,7 +50,7 @@ final class LoginStormWorkload implements Workload<XmppBenchmarkServer> {
 
     @Override
     public List<PerformanceTarget> targets() {
-        return List.of(PerformanceTarget.ofBest(XmppBench.TRESTLE, SHARE, "Prosody", "ejabberd"));
+        return List.of(PerformanceTarget.ofBest(TrestleXmppServer.ONE_NODE, SHARE, "Prosody", "ejabberd"));
     }
 
     @Override

@@ -13,6 +13,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.trestle.deploy.bench.PerformanceTarget;
 import org.trestle.deploy.bench.ResourceUsage;
 import org.trestle.deploy.bench.Workload;
+import org.trestle.deploy.bench.server.TrestleXmppServer;
+import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
 /** Measures 500 logins with SCRAM-SHA-1, 50 at a time. */
 final class LoginWorkload implements Workload<XmppBenchmarkServer> {
@@ -49,7 +51,8 @@ final class LoginWorkload implements Workload<XmppBenchmarkServer> {
 
     @Override
     public List<PerformanceTarget> targets() {
-        return List.of(PerformanceTarget.atMost(XmppBench.TRESTLE, transport == ClientTransport.TLS ? 1.4 : 0.6));
+        return List.of(
+                PerformanceTarget.atMost(TrestleXmppServer.ONE_NODE, transport == ClientTransport.TLS ? 1.4 : 0.6));
     }
 
     @Override

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.NoSuchElementException;
 import org.trestle.deploy.bench.ResourceUsage;
+import org.trestle.deploy.bench.server.TrestleXmppServer;
 import org.trestle.deploy.bench.xmpp.LoginAttempt.Outcome;
 
 /** Measures the peak login rate of one node of three, then offers it a multiple of that rate. */

@@ -2,6 +2,7 @@ package org.trestle.deploy.bench.xmpp;
 
 import java.util.BitSet;
 import java.util.concurrent.CompletableFuture;
+import org.trestle.deploy.bench.server.RosterAccounts;
 
 /**
  * Tracks which users have received the presence of which contacts, counting each pair once. Updated on the load

@@ -6,6 +6,8 @@ import java.util.Locale;
 import java.util.function.Predicate;
 import org.trestle.deploy.bench.PerformanceTarget;
 import org.trestle.deploy.bench.Workload;
+import org.trestle.deploy.bench.server.TrestleXmppServer;
+import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
 /** Measures one kind of traffic, and its cost relative to another kind that is measured immediately before. */
 final class RelativeCostWorkload implements Workload<XmppBenchmarkServer> {
@@ -36,7 +38,7 @@ final class RelativeCostWorkload implements Workload<XmppBenchmarkServer> {
                 ThroughputWorkload.Kind.WEB_SOCKETS,
                 ThroughputWorkload.Kind.SECURED_CLIENTS,
                 "over TLS",
-                PerformanceTarget.atMost(XmppBench.TRESTLE, 1.5),
+                PerformanceTarget.atMost(TrestleXmppServer.ONE_NODE, 1.5),
                 server -> server.clients().equals(server.otherClients()),
                 seconds);
     }
@@ -47,8 +49,8 @@ final class RelativeCostWorkload implements Workload<XmppBenchmarkServer> {
                 ThroughputWorkload.Kind.RESUMABLE,
                 ThroughputWorkload.Kind.CLIENTS,
                 "without resumption",
-                PerformanceTarget.atMost(XmppBench.OURS_ON_THREE, 2.2),
-                server -> !server.name().equals(XmppBench.OURS_ON_TWO),
+                PerformanceTarget.atMost(TrestleXmppServer.THREE_NODES, 2.2),
+                server -> !server.name().equals(TrestleXmppServer.TWO_NODES),
                 seconds);
     }
 

@@ -7,6 +7,8 @@ import java.util.concurrent.CompletableFuture;
 import org.trestle.deploy.bench.PerformanceTarget;
 import org.trestle.deploy.bench.ResourceUsage;
 import org.trestle.deploy.bench.Workload;
+import org.trestle.deploy.bench.server.TrestleXmppServer;
+import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
 /** Measures the memory of idle clients, first without resumption and then after each has enabled it. */
 final class ResumableMemoryWorkload implements Workload<XmppBenchmarkServer> {
@@ -41,7 +43,7 @@ final class ResumableMemoryWorkload implements Workload<XmppBenchmarkServer> {
 
     @Override
     public boolean appliesTo(XmppBenchmarkServer server) {
-        return !server.name().equals(XmppBench.OURS_ON_TWO);
+        return !server.name().equals(TrestleXmppServer.TWO_NODES);
     }
 
     @Override
@@ -68,7 +70,7 @@ final class ResumableMemoryWorkload implements Workload<XmppBenchmarkServer> {
                             "memory relative to the same workload without resumption",
                             withResumption / without,
                             String.format(Locale.ROOT, "%.2f KiB without resumption", without),
-                            List.of(PerformanceTarget.atMost(XmppBench.OURS_ON_THREE, TARGET_RATIO))));
+                            List.of(PerformanceTarget.atMost(TrestleXmppServer.THREE_NODES, TARGET_RATIO))));
         }
     }
 }

@@ -8,6 +8,8 @@ import java.util.concurrent.TimeUnit;
 import org.trestle.deploy.bench.PerformanceTarget;
 import org.trestle.deploy.bench.ResourceUsage;
 import org.trestle.deploy.bench.Workload;
+import org.trestle.deploy.bench.server.TrestleXmppServer;
+import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
 /**
  * Simulates the start of a conference: 500 users join one room at even intervals within ten seconds, and each receives
@@ -39,12 +41,12 @@ final class RoomJoinWorkload implements Workload<XmppBenchmarkServer> {
 
     @Override
     public boolean appliesTo(XmppBenchmarkServer server) {
-        return !server.name().equals(XmppBench.OURS_ON_TWO);
+        return !server.name().equals(TrestleXmppServer.TWO_NODES);
     }
 
     @Override
     public List<PerformanceTarget> targets() {
-        return List.of(PerformanceTarget.ofBest(XmppBench.OURS_ON_THREE, SHARE, "Prosody", "ejabberd"));
+        return List.of(PerformanceTarget.ofBest(TrestleXmppServer.THREE_NODES, SHARE, "Prosody", "ejabberd"));
     }
 
     @Override

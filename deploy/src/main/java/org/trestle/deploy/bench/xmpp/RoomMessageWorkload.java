@@ -6,6 +6,8 @@ import java.util.Locale;
 import org.trestle.deploy.bench.PerformanceTarget;
 import org.trestle.deploy.bench.ResourceUsage;
 import org.trestle.deploy.bench.Workload;
+import org.trestle.deploy.bench.server.TrestleXmppServer;
+import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
 /**
  * One of 200 occupants sends room messages, with ten in flight. A message is complete when all occupants have received
@@ -41,14 +43,14 @@ final class RoomMessageWorkload implements Workload<XmppBenchmarkServer> {
 
     @Override
     public boolean appliesTo(XmppBenchmarkServer server) {
-        return !server.name().equals(XmppBench.OURS_ON_TWO);
+        return !server.name().equals(TrestleXmppServer.TWO_NODES);
     }
 
     @Override
     public List<PerformanceTarget> targets() {
         return List.of(
-                PerformanceTarget.atMost(XmppBench.OURS_ON_THREE, TARGET_MICROS),
-                PerformanceTarget.ofBest(XmppBench.OURS_ON_THREE, SHARE, "Prosody", "ejabberd"));
+                PerformanceTarget.atMost(TrestleXmppServer.THREE_NODES, TARGET_MICROS),
+                PerformanceTarget.ofBest(TrestleXmppServer.THREE_NODES, SHARE, "Prosody", "ejabberd"));
     }
 
     @Override

@@ -9,6 +9,9 @@ import java.util.concurrent.TimeUnit;
 import org.trestle.deploy.bench.PerformanceTarget;
 import org.trestle.deploy.bench.ResourceUsage;
 import org.trestle.deploy.bench.Workload;
+import org.trestle.deploy.bench.client.LatencyHistogram;
+import org.trestle.deploy.bench.server.TrestleXmppServer;
+import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
 /** Measures messages at maximum throughput, with 50 flows that each have ten messages in flight. */
 final class ThroughputWorkload implements Workload<XmppBenchmarkServer> {
@@ -85,8 +88,8 @@ final class ThroughputWorkload implements Workload<XmppBenchmarkServer> {
     @Override
     public List<PerformanceTarget> targets() {
         return List.of(
-                PerformanceTarget.atMost(XmppBench.TRESTLE, kind.target),
-                PerformanceTarget.ofBest(XmppBench.OURS_ON_TWO, OF_TWO_NODES, XmppBench.TRESTLE));
+                PerformanceTarget.atMost(TrestleXmppServer.ONE_NODE, kind.target),
+                PerformanceTarget.ofBest(TrestleXmppServer.TWO_NODES, OF_TWO_NODES, TrestleXmppServer.ONE_NODE));
     }
 
     @Override

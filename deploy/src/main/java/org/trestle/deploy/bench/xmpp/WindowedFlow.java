@@ -2,6 +2,7 @@ package org.trestle.deploy.bench.xmpp;
 
 import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
+import org.trestle.deploy.bench.client.LatencyHistogram;
 
 /**
  * A message flow from one stream to another with a limited number of messages in flight. Each arrival releases the next

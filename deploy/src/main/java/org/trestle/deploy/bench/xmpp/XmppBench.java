@@ -10,12 +10,13 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.deploy.bench.BenchmarkRunner;
 import org.trestle.deploy.bench.Results;
 import org.trestle.deploy.bench.Workload;
+import org.trestle.deploy.bench.server.EjabberdServer;
+import org.trestle.deploy.bench.server.ProsodyServer;
+import org.trestle.deploy.bench.server.TrestleXmppServer;
+import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
 /** The entry point of {@code deploy/bench xmpp}. */
 public final class XmppBench {
-    static final String TRESTLE = "Trestle";
-    static final String OURS_ON_TWO = "Trestle, two nodes";
-    static final String OURS_ON_THREE = "Trestle, three nodes";
     static final String BASELINE = "Baseline, three nodes";
 
     private static final String TITLE = "XMPP benchmark: server CPU and memory";

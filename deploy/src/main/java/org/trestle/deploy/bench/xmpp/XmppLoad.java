@@ -23,6 +23,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import org.trestle.deploy.bench.client.ScramClient;
+import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
 /** The load generator of one measurement. All its clients and components run on one thread. */
 final class XmppLoad implements AutoCloseable {

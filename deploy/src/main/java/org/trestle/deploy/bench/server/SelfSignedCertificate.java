@@ -1,4 +1,4 @@
-package org.trestle.deploy.bench.xmpp;
+package org.trestle.deploy.bench.server;
 
 import java.io.IOException;
 import java.nio.file.Files;
@@ -6,11 +6,11 @@ import java.nio.file.Path;
 import org.trestle.deploy.bench.ServerProcess;
 
 /** Creates P-256 certificates like those that a node generates, so that no server benefits from a cheaper key type. */
-final class SelfSignedCertificate {
+public final class SelfSignedCertificate {
 
     private SelfSignedCertificate() {}
 
-    static void create(Path key, Path certificate, String domain) throws IOException {
+    public static void create(Path key, Path certificate, String domain) throws IOException {
         ServerProcess.run(
                 new ProcessBuilder(
                         "openssl",
@@ -35,7 +35,7 @@ final class SelfSignedCertificate {
     }
 
     /** Writes the certificate and the key to one file. */
-    static void join(Path key, Path certificate, Path both) throws IOException {
+    public static void join(Path key, Path certificate, Path both) throws IOException {
         Files.writeString(both, Files.readString(certificate) + Files.readString(key));
     }
 }

@@ -1,4 +1,4 @@
-package org.trestle.deploy.bench.xmpp;
+package org.trestle.deploy.bench.server;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -15,7 +15,7 @@ import java.util.stream.Stream;
 import org.trestle.deploy.bench.ServerProcess;
 
 /** Runs Debian's ejabberd with its usual modules and without rate limits. */
-final class EjabberdServer implements XmppBenchmarkServer {
+public final class EjabberdServer implements XmppBenchmarkServer {
     private static final int CLIENTS = 27222;
     private static final int COMPONENTS = 27223;
     private static final int HTTP = 27280;
@@ -26,7 +26,7 @@ final class EjabberdServer implements XmppBenchmarkServer {
     private final HttpClient http = HttpClient.newHttpClient();
     private boolean rostersCreated;
 
-    EjabberdServer(Path directory) {
+    public EjabberdServer(Path directory) {
         this.directory = directory;
     }
 

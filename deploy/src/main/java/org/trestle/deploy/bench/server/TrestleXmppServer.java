@@ -1,4 +1,4 @@
-package org.trestle.deploy.bench.xmpp;
+package org.trestle.deploy.bench.server;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -14,7 +14,11 @@ import java.util.stream.Stream;
 import org.trestle.deploy.bench.ServerProcess;
 
 /** Runs Trestle as a single node or as a cluster, with a new data directory. */
-final class TrestleXmppServer implements XmppBenchmarkServer {
+public final class TrestleXmppServer implements XmppBenchmarkServer {
+    public static final String ONE_NODE = "Trestle";
+    public static final String TWO_NODES = "Trestle, two nodes";
+    public static final String THREE_NODES = "Trestle, three nodes";
+
     private static final int CLIENTS = 25222;
     private static final int COMPONENTS = 25223;
     private static final int WEB = 25443;
@@ -29,12 +33,12 @@ final class TrestleXmppServer implements XmppBenchmarkServer {
     private boolean rostersCreated;
 
     /** @param nodes the number of nodes, from 1 to 3 */
-    TrestleXmppServer(Path distribution, Path directory, int nodes, boolean allTraffic) {
+    public TrestleXmppServer(Path distribution, Path directory, int nodes, boolean allTraffic) {
         this(nameOf(nodes), distribution, directory, nodes, allTraffic);
     }
 
     /** @param name the heading of this server's column in the results */
-    TrestleXmppServer(String name, Path distribution, Path directory, int nodes, boolean allTraffic) {
+    public TrestleXmppServer(String name, Path distribution, Path directory, int nodes, boolean allTraffic) {
         this.name = name;
         this.allTraffic = allTraffic;
         this.distribution = distribution;
@@ -49,9 +53,9 @@ final class TrestleXmppServer implements XmppBenchmarkServer {
 
     private static String nameOf(int nodes) {
         return switch (nodes) {
-            case 1 -> XmppBench.TRESTLE;
-            case 2 -> XmppBench.OURS_ON_TWO;
-            default -> XmppBench.OURS_ON_THREE;
+            case 1 -> ONE_NODE;
+            case 2 -> TWO_NODES;
+            default -> THREE_NODES;
         };
     }
 
@@ -128,7 +132,7 @@ final class TrestleXmppServer implements XmppBenchmarkServer {
     }
 
     /** Returns what all nodes have logged so far. */
-    List<String> logLines() throws IOException {
+    public List<String> logLines() throws IOException {
         List<String> lines = new ArrayList<>();
         for (int node = 0; node < nodes.size(); node++) {
             lines.addAll(Files.readAllLines(directory.resolve("log" + node)));
@@ -145,7 +149,7 @@ final class TrestleXmppServer implements XmppBenchmarkServer {
     }
 
     /** Runs a command of the program {@code trestle} on the first node. */
-    void console(String... arguments) throws IOException {
+    public void console(String... arguments) throws IOException {
         runProgram("trestle", 0, "", arguments);
     }
 

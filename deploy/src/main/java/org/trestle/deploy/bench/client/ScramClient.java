@@ -1,4 +1,4 @@
-package org.trestle.deploy.bench.xmpp;
+package org.trestle.deploy.bench.client;
 
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -10,27 +10,28 @@ import javax.crypto.Mac;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
 import javax.crypto.spec.SecretKeySpec;
+import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
 /** The client's side of one SCRAM-SHA-1 exchange (RFC 5802), with cached salted passwords so that the load is cheap to generate. */
-final class ScramClient {
-    static final String CHALLENGE_END = "</challenge>";
+public final class ScramClient {
+    public static final String CHALLENGE_END = "</challenge>";
 
     private final String first;
     private final Map<String, byte[]> salted;
 
     /** @param salted the cache of salted passwords, shared by all exchanges */
-    ScramClient(String user, Map<String, byte[]> salted) {
+    public ScramClient(String user, Map<String, byte[]> salted) {
         this.first = "n=" + user + ",r=" + Long.toHexString(System.nanoTime()) + user;
         this.salted = salted;
     }
 
-    String auth() {
+    public String auth() {
         return "<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='SCRAM-SHA-1'>" + base64("n,," + first)
                 + "</auth>";
     }
 
     /** Answers the server's text, which ends with {@link #CHALLENGE_END}. */
-    String response(String challenge) throws IOException {
+    public String response(String challenge) throws IOException {
         String encoded = challenge.substring(0, challenge.length() - CHALLENGE_END.length());
         String serverFirst = new String(
                 Base64.getDecoder().decode(encoded.substring(encoded.lastIndexOf('>') + 1)), StandardCharsets.UTF_8);

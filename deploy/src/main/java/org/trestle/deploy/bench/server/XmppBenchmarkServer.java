@@ -1,4 +1,4 @@
-package org.trestle.deploy.bench.xmpp;
+package org.trestle.deploy.bench.server;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -1,4 +1,4 @@
-package org.trestle.deploy.bench.xmpp;
+package org.trestle.deploy.bench.server;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -9,7 +9,7 @@ import java.util.Locale;
 import org.trestle.deploy.bench.ServerProcess;
 
 /** Runs Debian's Prosody with its usual modules. */
-final class ProsodyServer implements XmppBenchmarkServer {
+public final class ProsodyServer implements XmppBenchmarkServer {
     private static final int CLIENTS = 26222;
     private static final int COMPONENTS = 26223;
     private static final int WEB = 26443;
@@ -17,7 +17,7 @@ final class ProsodyServer implements XmppBenchmarkServer {
     private final Path directory;
     private final ServerProcess process = new ServerProcess();
 
-    ProsodyServer(Path directory) {
+    public ProsodyServer(Path directory) {
         this.directory = directory;
     }
 

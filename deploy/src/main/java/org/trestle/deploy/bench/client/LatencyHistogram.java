@@ -1,14 +1,14 @@
-package org.trestle.deploy.bench.xmpp;
+package org.trestle.deploy.bench.client;
 
 import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 
 /** A latency histogram with 16 buckets per power of two. */
-final class LatencyHistogram {
+public final class LatencyHistogram {
     private final long[] buckets = new long[64 * 16];
     private long count;
 
-    void add(long nanos) {
+    public void add(long nanos) {
         long value = Math.max(16, nanos);
         int power = 63 - Long.numberOfLeadingZeros(value);
         int part = (int) (value >> (power - 4)) & 15;
@@ -16,13 +16,13 @@ final class LatencyHistogram {
         count++;
     }
 
-    void clear() {
+    public void clear() {
         Arrays.fill(buckets, 0);
         count = 0;
     }
 
     /** Returns the upper bound of the bucket that contains the given quantile, in milliseconds. */
-    double percentile(double share) {
+    public double percentile(double share) {
         long rank = (long) Math.ceil(share * count);
         long seen = 0;
         for (int i = 0; i < buckets.length; i++) {
