@@ -90,6 +90,9 @@ public final class BenchmarkRunner {
             out.printf(
                     "  %-44s %8s %s  %s%n",
                     workload.title(), Results.number(sample.value()), workload.unit(), sample.note());
+            for (Workload.SecondaryResult result : sample.secondary()) {
+                out.printf("  %-44s %8s %s  %s%n", "", Results.number(result.value()), result.unit(), result.note());
+            }
         } catch (IOException failed) {
             failed(server, workload, results, failed);
         }

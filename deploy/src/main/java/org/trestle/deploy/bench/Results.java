@@ -99,8 +99,7 @@ public final class Results {
     void add(BenchmarkServer server, Workload<?> workload, Workload.Sample sample) {
         addServer(server.name(), server.version());
         row(workload.title(), workload.unit(), workload.targets()).add(server.name(), sample);
-        Workload.SecondaryResult side = sample.side();
-        if (side != null) {
+        for (Workload.SecondaryResult side : sample.secondary()) {
             row(workload.title(), side.unit(), side.targets())
                     .add(server.name(), new Workload.Sample(side.value(), side.note()));
         }

@@ -60,6 +60,18 @@ public final class ServerProcess {
         awaitExit(running, TimeUnit.SECONDS.toMillis(END_SECONDS));
     }
 
+    /** Sends SIGKILL to the process and its descendants. Does nothing if it is not running. */
+    public void kill() throws IOException {
+        Process running = process;
+        if (running != null) {
+            process = null;
+            List<ProcessHandle> descendants = running.descendants().toList();
+            running.destroyForcibly();
+            descendants.forEach(ProcessHandle::destroyForcibly);
+            awaitExit(running, TimeUnit.SECONDS.toMillis(END_SECONDS));
+        }
+    }
+
     /** Returns the process ID, or an empty list if the process is stopped. */
     public List<Long> ids() {
         return process == null ? List.of() : List.of(process.pid());

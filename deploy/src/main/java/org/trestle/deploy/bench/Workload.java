@@ -49,12 +49,15 @@ public interface Workload<C extends BenchmarkServer> {
      *
      * @param value the result in the workload's unit
      * @param note additional information, such as the rate and a percentile
-     * @param side a secondary result of the same run, which gets its own row
+     * @param secondary further results of the same run, each of which gets its own row
      */
-    record Sample(double value, String note, @Nullable SecondaryResult side) {
+    record Sample(double value, String note, List<SecondaryResult> secondary) {
+        public Sample(double value, String note, @Nullable SecondaryResult secondary) {
+            this(value, note, secondary == null ? List.of() : List.of(secondary));
+        }
 
         public Sample(double value, String note) {
-            this(value, note, null);
+            this(value, note, List.of());
         }
     }
 

@@ -20,13 +20,16 @@ public final class EjabberdServer implements XmppBenchmarkServer {
     private static final int COMPONENTS = 27223;
     private static final int HTTP = 27280;
     private static final int WEB = 27443;
+    private static final int READY = 27224;
 
     private final Path directory;
+    private final ServerSettings settings;
     private final ServerProcess process = new ServerProcess();
     private final HttpClient http = HttpClient.newHttpClient();
     private boolean rostersCreated;
 
-    public EjabberdServer(Path directory) {
+    public EjabberdServer(Path directory, ServerSettings settings) {
+        this.settings = settings;
         this.directory = directory;
     }
 
@@ -73,7 +76,7 @@ public final class EjabberdServer implements XmppBenchmarkServer {
                       "bridge1.%1$s": { password: "%5$s" }
                       "bridge2.%1$s": { password: "%5$s" }
                   - { port: %6$d, ip: "127.0.0.1", module: ejabberd_http, request_handlers: { /api: mod_http_api } }
-                  - { port: %7$d, ip: "127.0.0.1", module: ejabberd_http, tls: true,
+                  - { port: %7$d, ip: "127.0.0.1", module: ejabberd_http, tls: true, backlog: 1024,
                       request_handlers: { /xmpp-websocket: ejabberd_http_ws } }
                 shaper_rules: { max_user_sessions: 100000 }
                 modules:
@@ -114,23 +117,37 @@ public final class EjabberdServer implements XmppBenchmarkServer {
                 "\"" + config + "\"",
                 "-s",
                 "ejabberd",
+                "-eval",
+                createAccounts(),
                 "+K",
                 "true",
                 "+P",
-                "250000");
+                "1000000");
         builder.environment().put("EJABBERD_CONFIG_PATH", config.toString());
         builder.environment()
                 .put("EJABBERD_LOG_PATH", directory.resolve("ejabberd.log").toString());
         builder.environment().put("HOME", directory.toString());
-        builder.environment().put("ERL_MAX_PORTS", "65536");
+        builder.environment().put("ERL_MAX_PORTS", "262144");
         process.start(builder, log);
         process.awaitPort(new InetSocketAddress("127.0.0.1", HTTP));
         process.awaitPort(clients());
         process.awaitPort(components());
         rostersCreated = false;
-        for (String name : XmppBenchmarkServer.accounts()) {
-            call("register", "{\"user\":\"%s\",\"host\":\"%s\",\"password\":\"%s\"}".formatted(name, DOMAIN, PASSWORD));
-        }
+        process.awaitPort(new InetSocketAddress("127.0.0.1", READY));
+    }
+
+    /**
+     * Returns the Erlang expression that stores all accounts with the same SCRAM keys, which is much faster than
+     * registering each. It then listens on a port, to signal that the server is ready.
+     */
+    private String createAccounts() {
+        String names =
+                settings.accounts().stream().map(name -> "<<\"" + name + "\">>").collect(Collectors.joining(","));
+        return String.format(Locale.ROOT, """
+                Host = <<"%s">>, Keys = ejabberd_auth:password_to_scram(Host, <<"%s">>),
+                [ok = mnesia:dirty_write({passwd, {User, Host}, Keys}) || User <- [%s]],
+                spawn(fun() -> {ok, _} = gen_tcp:listen(%d, [{ip, {127,0,0,1}}, {reuseaddr, true}]), timer:sleep(infinity) end).
+                """, DOMAIN, PASSWORD, names, READY);
     }
 
     @Override
@@ -186,7 +203,7 @@ public final class EjabberdServer implements XmppBenchmarkServer {
 
     @Override
     public void stop() throws IOException {
-        process.stop();
+        process.kill();
     }
 
     @Override

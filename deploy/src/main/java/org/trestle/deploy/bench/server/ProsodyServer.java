@@ -2,10 +2,18 @@ package org.trestle.deploy.bench.server;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.MessageDigest;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Locale;
+import javax.crypto.Mac;
+import javax.crypto.SecretKeyFactory;
+import javax.crypto.spec.PBEKeySpec;
+import javax.crypto.spec.SecretKeySpec;
 import org.trestle.deploy.bench.ServerProcess;
 
 /** Runs Debian's Prosody with its usual modules. */
@@ -13,11 +21,14 @@ public final class ProsodyServer implements XmppBenchmarkServer {
     private static final int CLIENTS = 26222;
     private static final int COMPONENTS = 26223;
     private static final int WEB = 26443;
+    private static final int SCRAM_ITERATIONS = 10_000;
 
     private final Path directory;
+    private final ServerSettings settings;
     private final ServerProcess process = new ServerProcess();
 
-    public ProsodyServer(Path directory) {
+    public ProsodyServer(Path directory, ServerSettings settings) {
+        this.settings = settings;
         this.directory = directory;
     }
 
@@ -36,12 +47,12 @@ public final class ProsodyServer implements XmppBenchmarkServer {
         ServerProcess.recreateDirectory(directory);
         // Write the accounts in Prosody's own format: one file per user, in the domain's directory.
         Path accounts = Files.createDirectories(directory.resolve("data/bench%2etest/accounts"));
-        for (String name : XmppBenchmarkServer.accounts()) {
-            Files.writeString(
-                    accounts.resolve(name + ".dat"), "return {\n\t[\"password\"] = \"" + PASSWORD + "\";\n};\n");
+        String credentials = credentials();
+        for (String name : settings.accounts()) {
+            Files.writeString(accounts.resolve(name + ".dat"), credentials);
         }
         Path rosters = Files.createDirectories(accounts.resolveSibling("roster"));
-        for (int i = 0; i < RosterAccounts.COUNT; i++) {
+        for (int i = 0; settings.singleAddress() && i < RosterAccounts.COUNT; i++) {
             Files.writeString(rosters.resolve(RosterAccounts.name(i) + ".dat"), roster(i));
         }
         Path key = directory.resolve("bench.key");
@@ -74,7 +85,7 @@ public final class ProsodyServer implements XmppBenchmarkServer {
                 modules_disabled = { "s2s"; "limits" }
                 c2s_require_encryption = false
                 allow_unencrypted_plain_auth = false
-                authentication = "internal_plain"
+                authentication = "internal_hashed"
                 ssl = { key = "%4$s"; certificate = "%5$s" }
                 VirtualHost "%6$s"
                 Component "bridge1.%6$s"
@@ -82,6 +93,7 @@ public final class ProsodyServer implements XmppBenchmarkServer {
                 Component "bridge2.%6$s"
                   component_secret = "%7$s"
                 Component "%9$s" "muc"
+                  muc_room_cache_size = 100000
                 """,
                         directory,
                         CLIENTS,
@@ -96,6 +108,31 @@ public final class ProsodyServer implements XmppBenchmarkServer {
         process.start(new ProcessBuilder("prosody", "-F", "--config", config.toString()), log);
         process.awaitPort(clients());
         process.awaitPort(components());
+    }
+
+    /** Returns an account with SCRAM-SHA-1 keys (RFC 5802), so that a login does not need a key derivation. */
+    private static String credentials() throws IOException {
+        String salt = "bench";
+        try {
+            byte[] salted = SecretKeyFactory.getInstance("PBKDF2WithHmacSHA1")
+                    .generateSecret(new PBEKeySpec(
+                            PASSWORD.toCharArray(), salt.getBytes(StandardCharsets.US_ASCII), SCRAM_ITERATIONS, 160))
+                    .getEncoded();
+            Mac mac = Mac.getInstance("HmacSHA1");
+            mac.init(new SecretKeySpec(salted, "HmacSHA1"));
+            byte[] storedKey = MessageDigest.getInstance("SHA-1")
+                    .digest(mac.doFinal("Client Key".getBytes(StandardCharsets.US_ASCII)));
+            byte[] serverKey = mac.doFinal("Server Key".getBytes(StandardCharsets.US_ASCII));
+            return String.format(
+                    Locale.ROOT,
+                    "return { salt = \"%s\"; iteration_count = %d; stored_key = \"%s\"; server_key = \"%s\"; };\n",
+                    salt,
+                    SCRAM_ITERATIONS,
+                    HexFormat.of().formatHex(storedKey),
+                    HexFormat.of().formatHex(serverKey));
+        } catch (GeneralSecurityException missing) {
+            throw new IOException(missing);
+        }
     }
 
     private static String roster(int number) {
@@ -115,7 +152,7 @@ public final class ProsodyServer implements XmppBenchmarkServer {
 
     @Override
     public void stop() throws IOException {
-        process.stop();
+        process.kill();
     }
 
     @Override

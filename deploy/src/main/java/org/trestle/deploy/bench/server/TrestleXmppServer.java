@@ -7,10 +7,13 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.trestle.deploy.bench.ResourceUsage;
 import org.trestle.deploy.bench.ServerProcess;
 
 /** Runs Trestle as a single node or as a cluster, with a new data directory. */
@@ -23,11 +26,15 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
     private static final int COMPONENTS = 25223;
     private static final int WEB = 25443;
     private static final int CLUSTER = 25290;
+    private static final String SINGLE_ADDRESS_OPTIONS =
+            "clients.plain-on-loopback = true, limits.unauthenticated-per-address = 1000";
+    private static final int UNCOMMIT_MILLIS = 1500;
     private static final Pattern TOKEN = Pattern.compile("trestle-[A-Za-z0-9_-]+");
 
     private final String name;
     private final Path distribution;
     private final Path directory;
+    private final ServerSettings settings;
     private final List<ServerProcess> nodes;
     private final boolean allTraffic;
     private boolean rostersCreated;
@@ -39,6 +46,16 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
 
     /** @param name the heading of this server's column in the results */
     public TrestleXmppServer(String name, Path distribution, Path directory, int nodes, boolean allTraffic) {
+        this(name, distribution, directory, nodes, allTraffic, ServerSettings.SINGLE_ADDRESS);
+    }
+
+    public TrestleXmppServer(Path distribution, Path directory, int nodes, ServerSettings settings) {
+        this(nameOf(nodes), distribution, directory, nodes, true, settings);
+    }
+
+    private TrestleXmppServer(
+            String name, Path distribution, Path directory, int nodes, boolean allTraffic, ServerSettings settings) {
+        this.settings = settings;
         this.name = name;
         this.allTraffic = allTraffic;
         this.distribution = distribution;
@@ -71,6 +88,9 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
         for (int i = 0; i < nodes.size(); i++) {
             launch(i);
         }
+        for (int i = 0; i < nodes.size(); i++) {
+            nodes.get(i).awaitPort(new InetSocketAddress(host(i), COMPONENTS));
+        }
         runCommand(0, "", "domain", DOMAIN);
         if (nodes.size() > 1) {
             runCommand(0, "", "cluster", "initialize");
@@ -83,7 +103,7 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
             runCommand(i, "", "cluster", "join", host(0) + ":" + CLUSTER, token.group(), "--force");
         }
         StringBuilder users = new StringBuilder();
-        for (String account : XmppBenchmarkServer.accounts()) {
+        for (String account : settings.accounts()) {
             users.append("%s@%s,%s%n".formatted(account, DOMAIN, PASSWORD));
         }
         Path csv = directory.resolve("users.csv");
@@ -114,21 +134,47 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
     private void launch(int node) throws IOException {
         Path config = directory.resolve("node" + node + ".conf");
         Files.writeString(
-                config, String.format(Locale.ROOT, """
+                config,
+                String.format(
+                        Locale.ROOT,
+                        """
                 trestle {
                   data = "%s"
                   listen { address = %s, client = %d, component = %d, cluster = %d, web = %d }
-                  clients.plain-on-loopback = true
-                  limits.unauthenticated-per-address = 1000
+                  %s
                   turn.enabled = false
                 }
-                """, data(node), host(node), CLIENTS, COMPONENTS, CLUSTER, WEB));
+                """,
+                        data(node),
+                        host(node),
+                        CLIENTS,
+                        COMPONENTS,
+                        CLUSTER,
+                        WEB,
+                        settings.singleAddress() ? SINGLE_ADDRESS_OPTIONS : ""));
         ServerProcess process = nodes.get(node);
         process.start(
                 new ProcessBuilder(
                         distribution.resolve("bin/trestle").toString(), "run", "--config", config.toString()),
                 directory.resolve("log" + node));
-        process.awaitPort(new InetSocketAddress(host(node), COMPONENTS));
+    }
+
+    /** Sends SIGKILL to the first node, which created the cluster and is therefore normally its leader. */
+    public void killFirstNode() throws IOException {
+        nodes.get(0).kill();
+    }
+
+    /** Runs the garbage collection and the trimming of the C heap that an idle node runs every few minutes. */
+    @Override
+    public long settledMemoryBytes() throws IOException {
+        Path commands = Files.writeString(directory.resolve("settle"), "GC.run\nSystem.trim_native_heap\n");
+        String jcmd = Path.of(System.getProperty("java.home"), "bin", "jcmd").toString();
+        for (long process : processes()) {
+            ServerProcess.run(new ProcessBuilder(jcmd, Long.toString(process), "-f", commands.toString()), "");
+        }
+        // G1 returns free regions to the system shortly after the collection.
+        LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(UNCOMMIT_MILLIS));
+        return ResourceUsage.of(processes()).memoryBytes();
     }
 
     /** Returns what all nodes have logged so far. */
@@ -169,7 +215,7 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
     @Override
     public void stop() throws IOException {
         for (ServerProcess node : nodes) {
-            node.stop();
+            node.kill();
         }
     }
 

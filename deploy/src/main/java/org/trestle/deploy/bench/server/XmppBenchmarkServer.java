@@ -3,9 +3,8 @@ package org.trestle.deploy.bench.server;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.List;
-import java.util.stream.IntStream;
-import java.util.stream.Stream;
 import org.trestle.deploy.bench.BenchmarkServer;
+import org.trestle.deploy.bench.ResourceUsage;
 
 /**
  * An XMPP server under test. It has the domain {@value #DOMAIN}, two components, rooms at {@value #ROOMS}, and the
@@ -52,12 +51,9 @@ public interface XmppBenchmarkServer extends BenchmarkServer {
      */
     void createRosters() throws IOException;
 
-    /** Returns the local parts of all accounts. */
-    static List<String> accounts() {
-        return Stream.concat(
-                        IntStream.range(0, USERS).mapToObj(i -> "u" + i),
-                        IntStream.range(0, RosterAccounts.COUNT).mapToObj(RosterAccounts::name))
-                .toList();
+    /** Returns the resident memory of all processes, after the server has released what it would release when idle. */
+    default long settledMemoryBytes() throws IOException {
+        return ResourceUsage.of(processes()).memoryBytes();
     }
 
     /** Returns the domain of component 1 or 2. */

@@ -12,6 +12,7 @@ import org.trestle.deploy.bench.Results;
 import org.trestle.deploy.bench.Workload;
 import org.trestle.deploy.bench.server.EjabberdServer;
 import org.trestle.deploy.bench.server.ProsodyServer;
+import org.trestle.deploy.bench.server.ServerSettings;
 import org.trestle.deploy.bench.server.TrestleXmppServer;
 import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
@@ -119,8 +120,8 @@ public final class XmppBench {
             servers.add(new TrestleXmppServer(BASELINE, options.baseline, scratch.resolve("baseline"), 3, false));
         }
         if (options.peers) {
-            servers.add(new ProsodyServer(scratch.resolve("prosody")));
-            servers.add(new EjabberdServer(scratch.resolve("ejabberd")));
+            servers.add(new ProsodyServer(scratch.resolve("prosody"), ServerSettings.SINGLE_ADDRESS));
+            servers.add(new EjabberdServer(scratch.resolve("ejabberd"), ServerSettings.SINGLE_ADDRESS));
         }
         servers.removeIf(server -> !options.servers.isEmpty() && !options.servers.contains(server.name()));
         ThroughputWorkload.Seconds first = new ThroughputWorkload.Seconds(20, options.seconds);

@@ -1,0 +1,206 @@
+package org.trestle.deploy.bench.client;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.handler.codec.http.websocketx.CloseWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.PingWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.PongWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.TextWebSocketFrame;
+import io.netty.handler.codec.http.websocketx.WebSocket13FrameDecoder;
+import io.netty.handler.codec.http.websocketx.WebSocket13FrameEncoder;
+import io.netty.handler.codec.http.websocketx.WebSocketFrame;
+import io.netty.util.ReferenceCountUtil;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.function.Consumer;
+
+/** One client connection. It negotiates TLS and SCRAM-SHA-1, and then passes all elements to its listener. */
+final class AuthenticatingConnection extends ChannelInboundHandlerAdapter {
+    /** Receives the events of the connection, on the event loop. */
+    interface Listener {
+        void authenticated();
+
+        void received(String element);
+
+        /** Reports the end of the connection. No further events follow. */
+        void closed(String reason);
+    }
+
+    private enum Step {
+        UPGRADE,
+        STARTTLS,
+        SASL,
+        RESTART,
+        AUTHENTICATED,
+        CLOSED
+    }
+
+    private static final String FRAMING = "urn:ietf:params:xml:ns:xmpp-framing";
+    private static final int MAX_FRAME_BYTES = 1 << 20;
+
+    private final LoadGenerator generator;
+    private final ClientEndpoint endpoint;
+    private final ScramClient scram;
+    private final Listener listener;
+    private final ElementFramer framer = new ElementFramer();
+    private final Consumer<String> elements = this::handle;
+    private final Channel channel;
+    private Step step;
+    private String httpResponse = "";
+
+    AuthenticatingConnection(
+            LoadGenerator generator, Channel channel, ClientEndpoint endpoint, String user, Listener listener) {
+        this.generator = generator;
+        this.channel = channel;
+        this.endpoint = endpoint;
+        this.scram = new ScramClient(user, generator.saltedPasswords());
+        this.listener = listener;
+        this.step = endpoint.webSocket() ? Step.UPGRADE : Step.STARTTLS;
+    }
+
+    /** Starts the negotiation on the connected channel. */
+    void start() {
+        channel.pipeline().addLast(this);
+        if (endpoint.webSocket()) {
+            channel.pipeline().addFirst(generator.newTlsHandler(channel));
+            String request = "GET /xmpp-websocket HTTP/1.1\r\nHost: " + endpoint.domain()
+                    + "\r\nUpgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n"
+                    + "Sec-WebSocket-Version: 13\r\nSec-WebSocket-Protocol: xmpp\r\n\r\n";
+            channel.writeAndFlush(ByteBufUtil.writeAscii(channel.alloc(), request));
+        } else {
+            openStream();
+        }
+    }
+
+    /** Queues one element until the next {@link #flush}. */
+    void write(String element) {
+        ByteBuf bytes = ByteBufUtil.writeAscii(channel.alloc(), element);
+        channel.write(endpoint.webSocket() ? new TextWebSocketFrame(bytes) : bytes, channel.voidPromise());
+    }
+
+    void flush() {
+        channel.flush();
+    }
+
+    void send(String element) {
+        write(element);
+        flush();
+    }
+
+    /** Ends the stream. The connection closes when the server has ended its stream too. */
+    void endStream() {
+        send(endpoint.webSocket() ? "<close xmlns='" + FRAMING + "'/>" : "</stream:stream>");
+    }
+
+    void close(String reason) {
+        if (step != Step.CLOSED) {
+            step = Step.CLOSED;
+            channel.close();
+            listener.closed(reason);
+        }
+    }
+
+    private void openStream() {
+        String attributes = " version='1.0' to='" + endpoint.domain() + "'";
+        send(
+                endpoint.webSocket()
+                        ? "<open xmlns='" + FRAMING + "'" + attributes + "/>"
+                        : "<?xml version='1.0'?><stream:stream xmlns='jabber:client'"
+                                + " xmlns:stream='http://etherx.jabber.org/streams'" + attributes + ">");
+    }
+
+    @Override
+    public void channelRead(ChannelHandlerContext context, Object message) {
+        try {
+            if (message instanceof PingWebSocketFrame ping) {
+                channel.writeAndFlush(new PongWebSocketFrame(ping.content().retain()));
+            } else if (message instanceof CloseWebSocketFrame) {
+                close("the server closed the WebSocket");
+            } else if (message instanceof WebSocketFrame frame) {
+                framer.feed(frame.content(), elements);
+            } else if (step == Step.UPGRADE) {
+                readUpgrade((ByteBuf) message);
+            } else {
+                framer.feed((ByteBuf) message, elements);
+            }
+        } finally {
+            ReferenceCountUtil.release(message);
+        }
+    }
+
+    /** Sends the acknowledgements for everything that one read delivered. */
+    @Override
+    public void channelReadComplete(ChannelHandlerContext context) {
+        flush();
+    }
+
+    private void readUpgrade(ByteBuf input) {
+        httpResponse = httpResponse.concat(input.toString(StandardCharsets.ISO_8859_1));
+        if (!httpResponse.contains("\r\n\r\n")) {
+            return;
+        }
+        if (!httpResponse.startsWith("HTTP/1.1 101 ")) {
+            close(httpResponse);
+            return;
+        }
+        httpResponse = "";
+        String name = channel.pipeline().context(this).name();
+        channel.pipeline()
+                .addBefore(name, null, new WebSocket13FrameEncoder(true))
+                .addBefore(name, null, new WebSocket13FrameDecoder(false, false, MAX_FRAME_BYTES));
+        step = Step.SASL;
+        openStream();
+    }
+
+    private void handle(String element) {
+        if (element.startsWith("<stream:error")
+                || element.startsWith("</stream:stream")
+                || element.startsWith("<close")
+                || element.startsWith("<failure")) {
+            close(element);
+        } else if (step == Step.AUTHENTICATED) {
+            listener.received(element);
+        } else if (step != Step.CLOSED) {
+            negotiate(element);
+        }
+    }
+
+    private void negotiate(String element) {
+        if (element.startsWith("<stream:features") || element.startsWith("<features")) {
+            switch (step) {
+                case STARTTLS -> send("<starttls xmlns='urn:ietf:params:xml:ns:xmpp-tls'/>");
+                case SASL -> send(scram.auth());
+                default -> {
+                    step = Step.AUTHENTICATED;
+                    listener.authenticated();
+                }
+            }
+        } else if (element.startsWith("<proceed")) {
+            channel.pipeline().addFirst(generator.newTlsHandler(channel));
+            step = Step.SASL;
+            openStream();
+        } else if (element.startsWith("<challenge")) {
+            try {
+                send(scram.response(element));
+            } catch (IOException failed) {
+                close(failed.toString());
+            }
+        } else if (element.startsWith("<success")) {
+            step = Step.RESTART;
+            openStream();
+        }
+    }
+
+    @Override
+    public void channelInactive(ChannelHandlerContext context) {
+        close("the server closed the connection");
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        close(cause.toString());
+    }
+}

@@ -1,0 +1,94 @@
+package org.trestle.deploy.bench.client;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.SimpleChannelInboundHandler;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.util.HexFormat;
+import org.trestle.deploy.bench.server.XmppBenchmarkServer;
+
+/** A component (XEP-0114) that stands in for a conference focus. It answers each IQ with the IQ's sequence number. */
+public final class FocusComponent extends SimpleChannelInboundHandler<ByteBuf> {
+    private final LoadGenerator generator;
+    private final String domain;
+    private final String secret;
+    private final ElementFramer framer = new ElementFramer();
+    private boolean accepted;
+
+    private FocusComponent(LoadGenerator generator, String domain, String secret) {
+        this.generator = generator;
+        this.domain = domain;
+        this.secret = secret;
+    }
+
+    /** Connects the focus as the server's first component, and returns its JID. */
+    public static String connect(LoadGenerator generator, XmppBenchmarkServer server) throws IOException {
+        FocusComponent focus = new FocusComponent(generator, server.component(1), server.secret(1));
+        ChannelFuture opened = generator.connect(server.components(), new InetSocketAddress("127.0.0.1", 0));
+        opened.addListener(done -> {
+            if (done.isSuccess()) {
+                opened.channel().pipeline().addLast(focus);
+            } else {
+                generator.fail("the focus could not connect: " + done.cause());
+            }
+        });
+        generator.awaitCondition(() -> focus.accepted, "the handshake of the focus");
+        return "focus@" + focus.domain;
+    }
+
+    @Override
+    public void handlerAdded(ChannelHandlerContext context) {
+        write(
+                context,
+                "<?xml version='1.0'?><stream:stream xmlns='jabber:component:accept'"
+                        + " xmlns:stream='http://etherx.jabber.org/streams' to='" + domain + "'>");
+        context.flush();
+    }
+
+    @Override
+    protected void channelRead0(ChannelHandlerContext context, ByteBuf input) {
+        framer.feed(input, element -> handle(context, element));
+        context.flush();
+    }
+
+    private void handle(ChannelHandlerContext context, String element) {
+        if (element.startsWith("<stream:stream")) {
+            write(context, "<handshake>" + sha1(ElementText.attribute(element, "id") + secret) + "</handshake>");
+        } else if (element.startsWith("<handshake")) {
+            accepted = true;
+        } else if (element.startsWith("<stream:error")) {
+            generator.fail("the focus was disconnected: " + element);
+        } else if (element.startsWith("<iq")) {
+            write(
+                    context,
+                    "<iq type='result' id='" + ElementText.attribute(element, "id") + "' from='"
+                            + ElementText.attribute(element, "to") + "' to='" + ElementText.attribute(element, "from")
+                            + "'><conference xmlns='http://jitsi.org/protocol/focus' ready='true'>"
+                            + ElementText.marker(ElementText.sequence(element)) + "</conference></iq>");
+        }
+    }
+
+    private static void write(ChannelHandlerContext context, String text) {
+        context.write(ByteBufUtil.writeAscii(context.alloc(), text), context.voidPromise());
+    }
+
+    private static String sha1(String text) {
+        try {
+            return HexFormat.of()
+                    .formatHex(MessageDigest.getInstance("SHA-1").digest(text.getBytes(StandardCharsets.UTF_8)));
+        } catch (NoSuchAlgorithmException missing) {
+            throw new IllegalStateException(missing);
+        }
+    }
+
+    @Override
+    public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+        generator.fail("the connection of the focus failed: " + cause);
+    }
+}

@@ -1,0 +1,217 @@
+package org.trestle.deploy.bench.client;
+
+import io.netty.bootstrap.Bootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoop;
+import io.netty.channel.EventLoopGroup;
+import io.netty.channel.MultiThreadIoEventLoopGroup;
+import io.netty.channel.epoll.Epoll;
+import io.netty.channel.epoll.EpollIoHandler;
+import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.channel.nio.NioIoHandler;
+import io.netty.channel.socket.nio.NioSocketChannel;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslHandler;
+import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
+import java.io.IOException;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.IntFunction;
+import java.util.function.Supplier;
+import org.trestle.deploy.bench.server.XmppBenchmarkServer;
+
+/**
+ * Runs the clients of one workload on one event loop. The workload's own thread calls the blocking methods, which throw
+ * as soon as any client has reported a failure.
+ */
+public final class LoadGenerator implements AutoCloseable {
+    /** The number of logins or resumptions that are in progress at once. It fits into every server's listen backlog. */
+    public static final int PARALLEL_LOGINS = 500;
+
+    private static final int TIMEOUT_SECONDS = 120;
+    private static final int LOGINS_TIMEOUT_SECONDS = 900;
+    private static final int POLL_MILLIS = 20;
+    private static final int HOSTS_PER_NETWORK = 250;
+    /** Clients derive each key once, as real clients do, so key derivation is no part of a repeated login. */
+    private static final Map<String, byte[]> SALTED_PASSWORDS = new ConcurrentHashMap<>();
+
+    private final EventLoopGroup group = new MultiThreadIoEventLoopGroup(
+            1, Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
+    private final EventLoop loop = group.next();
+    private final SslContext tls;
+    private final List<ResumableClient> clients = new ArrayList<>();
+    private final CompletableFuture<Void> failure = new CompletableFuture<>();
+    private final AtomicInteger retries = new AtomicInteger();
+
+    public LoadGenerator() throws IOException {
+        tls = SslContextBuilder.forClient()
+                .trustManager(InsecureTrustManagerFactory.INSTANCE)
+                .endpointIdentificationAlgorithm(null)
+                .build();
+    }
+
+    /**
+     * Logs in clients, which take the endpoints and the accounts in rotation. Each client has its own loopback address,
+     * so that the default limits per address apply as they would to real users.
+     */
+    public List<ResumableClient> login(List<ClientEndpoint> endpoints, int count) throws IOException {
+        List<ResumableClient> added = new ArrayList<>();
+        for (int i = 0; i < count; i++) {
+            int number = clients.size() + i;
+            int network = number / HOSTS_PER_NETWORK;
+            String source = "127." + (1 + network / 256) + "." + network % 256 + "." + (1 + number % HOSTS_PER_NETWORK);
+            added.add(new ResumableClient(
+                    this,
+                    endpoints.get(i % endpoints.size()),
+                    new InetSocketAddress(source, 0),
+                    "u" + number % XmppBenchmarkServer.USERS,
+                    "r" + number));
+        }
+        clients.addAll(added);
+        forEach(count, PARALLEL_LOGINS, i -> added.get(i).connect(), "the logins");
+        return added;
+    }
+
+    /** Runs {@code count} asynchronous tasks on the event loop, {@code parallel} at a time, and waits for all. */
+    public void forEach(int count, int parallel, IntFunction<CompletableFuture<Void>> task, String description)
+            throws IOException {
+        AtomicInteger next = new AtomicInteger();
+        CompletableFuture<?>[] workers = new CompletableFuture<?>[parallel];
+        for (int i = 0; i < parallel; i++) {
+            CompletableFuture<Void> worker = new CompletableFuture<>();
+            workers[i] = worker;
+            loop.execute(() -> runNext(next, count, task, worker));
+        }
+        await(CompletableFuture.allOf(workers), description, LOGINS_TIMEOUT_SECONDS);
+    }
+
+    private void runNext(
+            AtomicInteger next, int count, IntFunction<CompletableFuture<Void>> task, CompletableFuture<Void> worker) {
+        int index = next.getAndIncrement();
+        if (index >= count) {
+            worker.complete(null);
+            return;
+        }
+        var unused = task.apply(index)
+                .thenRunAsync(() -> runNext(next, count, task, worker), loop)
+                .exceptionally(cause -> {
+                    worker.completeExceptionally(cause);
+                    return null;
+                });
+    }
+
+    /** Computes a value on the event loop and waits for it. */
+    public <T> T call(Supplier<T> task) throws IOException {
+        CompletableFuture<T> result = CompletableFuture.supplyAsync(task, loop);
+        await(result, "the load generator", TIMEOUT_SECONDS);
+        return result.join();
+    }
+
+    /** Runs a task on the event loop and waits for it. */
+    public void run(Runnable task) throws IOException {
+        await(CompletableFuture.runAsync(task, loop), "the load generator", TIMEOUT_SECONDS);
+    }
+
+    /** Waits until a condition, which is evaluated on the event loop, holds. */
+    public void awaitCondition(Supplier<Boolean> condition, String description) throws IOException {
+        long deadline = System.nanoTime() + TimeUnit.SECONDS.toNanos(TIMEOUT_SECONDS);
+        while (!call(condition)) {
+            if (System.nanoTime() > deadline) {
+                throw new IOException("still waiting after " + TIMEOUT_SECONDS + " s for " + description);
+            }
+            pause(Duration.ofMillis(POLL_MILLIS));
+        }
+    }
+
+    /** Waits until the server has acknowledged every stanza of every client. */
+    public void awaitAcknowledgements() throws IOException {
+        awaitCondition(() -> clients.stream().allMatch(ResumableClient::isAcknowledged), "acknowledgements");
+    }
+
+    /** Ends all sessions and waits for the server, so that they do not burden the next workload. */
+    public void endSessions() throws IOException {
+        run(() -> clients.forEach(ResumableClient::endSession));
+        awaitCondition(() -> clients.stream().noneMatch(ResumableClient::isConnected), "the end of the sessions");
+    }
+
+    /** Lets the load run for a time. */
+    public void pause(Duration time) throws IOException {
+        await(
+                new CompletableFuture<>().completeOnTimeout(time, time.toNanos(), TimeUnit.NANOSECONDS),
+                "a pause",
+                time.toSeconds() + TIMEOUT_SECONDS);
+    }
+
+    private void await(CompletableFuture<?> future, String description, long seconds) throws IOException {
+        try {
+            CompletableFuture.anyOf(failure, future).get(seconds, TimeUnit.SECONDS);
+        } catch (ExecutionException failed) {
+            throw new IOException(
+                    String.valueOf(Objects.requireNonNullElse(failed.getCause(), failed)
+                            .getMessage()),
+                    failed);
+        } catch (TimeoutException late) {
+            throw new IOException("still waiting after " + seconds + " s for " + description, late);
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+            throw new IOException("interrupted while waiting for " + description, interrupted);
+        }
+    }
+
+    /** Fails the measurement. Only the first reason is reported. Thread-safe. */
+    public void fail(String reason) {
+        failure.completeExceptionally(new IOException(reason));
+    }
+
+    /** Returns how many logins and resumptions the server has refused, so that the client had to retry. */
+    public int retries() {
+        return retries.get();
+    }
+
+    void countRetry() {
+        retries.incrementAndGet();
+    }
+
+    void schedule(Runnable task, long delayNanos) {
+        var unused = loop.schedule(task, delayNanos, TimeUnit.NANOSECONDS);
+    }
+
+    ChannelFuture connect(InetSocketAddress server, InetSocketAddress source) {
+        return new Bootstrap()
+                .group(group)
+                .channel(Epoll.isAvailable() ? EpollSocketChannel.class : NioSocketChannel.class)
+                .option(ChannelOption.TCP_NODELAY, true)
+                .handler(new ChannelInboundHandlerAdapter())
+                .connect(server, source);
+    }
+
+    SslHandler newTlsHandler(Channel channel) {
+        SslHandler handler = tls.newHandler(channel.alloc());
+        handler.setHandshakeTimeout(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        return handler;
+    }
+
+    Map<String, byte[]> saltedPasswords() {
+        return SALTED_PASSWORDS;
+    }
+
+    @Override
+    public void close() {
+        loop.execute(() -> clients.forEach(ResumableClient::expectDisconnect));
+        group.shutdownGracefully(0, 10, TimeUnit.SECONDS).awaitUninterruptibly();
+    }
+}

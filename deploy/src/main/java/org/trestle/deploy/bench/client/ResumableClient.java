@@ -1,0 +1,188 @@
+package org.trestle.deploy.bench.client;
+
+import io.netty.channel.ChannelFuture;
+import java.net.InetSocketAddress;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client session with stream management (XEP-0198). It requests an acknowledgement for each stanza, and answers each
+ * request of the server. A stanza of type error, an unexpected disconnection or a failed resumption fails the
+ * measurement. All methods must be called on the generator's event loop.
+ */
+public final class ResumableClient implements AuthenticatingConnection.Listener {
+    private static final String SM = "xmlns='urn:xmpp:sm:3'";
+    private static final String ACK_REQUEST = "<r " + SM + "/>";
+    private static final int MIN_RETRY_MILLIS = 100;
+    private static final int MAX_RETRY_MILLIS = 500;
+    private static final int MAX_ATTEMPTS = 100;
+
+    private final LoadGenerator generator;
+    private final String user;
+    private final String resource;
+    private final InetSocketAddress source;
+    private ClientEndpoint endpoint;
+    private @Nullable AuthenticatingConnection connection;
+    /** Completes when the session is established or resumed. It is null at all other times. */
+    private @Nullable CompletableFuture<Void> connecting;
+
+    private Consumer<String> handler = stanza -> {};
+    private boolean disconnectExpected;
+    private String resumptionId = "";
+    private int attempts;
+    private long sent;
+    private long acknowledged;
+    private long handled;
+
+    ResumableClient(
+            LoadGenerator generator, ClientEndpoint endpoint, InetSocketAddress source, String user, String resource) {
+        this.generator = generator;
+        this.endpoint = endpoint;
+        this.source = source;
+        this.user = user;
+        this.resource = resource;
+    }
+
+    public String bareJid() {
+        return user + "@" + endpoint.domain();
+    }
+
+    public String jid() {
+        return bareJid() + "/" + resource;
+    }
+
+    /** Passes all further stanzas to {@code stanzas}. */
+    public void onStanza(Consumer<String> stanzas) {
+        handler = stanzas;
+    }
+
+    /** Sends a stanza, which must declare the namespace {@code jabber:client}. */
+    public void send(String stanza) {
+        AuthenticatingConnection current = Objects.requireNonNull(connection, "the client is not connected");
+        sent++;
+        current.write(stanza);
+        current.send(ACK_REQUEST);
+    }
+
+    /** Logs in. The client retries after a short random delay if the server refuses it. */
+    public CompletableFuture<Void> connect() {
+        CompletableFuture<Void> established = new CompletableFuture<>();
+        connecting = established;
+        attempts = 0;
+        attempt();
+        return established;
+    }
+
+    /** Declares that the connection is about to be lost. */
+    public void expectDisconnect() {
+        disconnectExpected = true;
+    }
+
+    /** Resumes the session at another endpoint. The server must have acknowledged everything that the client sent. */
+    public CompletableFuture<Void> resumeAt(ClientEndpoint other) {
+        if (connection != null) {
+            connection.close("resuming elsewhere");
+        }
+        disconnectExpected = false;
+        endpoint = other;
+        return connect();
+    }
+
+    boolean isAcknowledged() {
+        return acknowledged == sent;
+    }
+
+    boolean isConnected() {
+        return connection != null;
+    }
+
+    void endSession() {
+        disconnectExpected = true;
+        if (connection != null) {
+            connection.endStream();
+        }
+    }
+
+    private void attempt() {
+        attempts++;
+        ChannelFuture opened = generator.connect(endpoint.address(), source);
+        opened.addListener(done -> {
+            if (done.isSuccess()) {
+                connection = new AuthenticatingConnection(generator, opened.channel(), endpoint, user, this);
+                connection.start();
+            } else {
+                closed(String.valueOf(done.cause()));
+            }
+        });
+    }
+
+    @Override
+    public void authenticated() {
+        write(
+                resumptionId.isEmpty()
+                        ? "<iq xmlns='jabber:client' type='set' id='bind'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'>"
+                                + "<resource>" + resource + "</resource></bind></iq>"
+                        : "<resume " + SM + " h='" + handled + "' previd='" + resumptionId + "'/>");
+    }
+
+    @Override
+    public void received(String element) {
+        if (element.startsWith("<r ")) {
+            write("<a " + SM + " h='" + handled + "'/>");
+        } else if (element.startsWith("<a ")) {
+            acknowledged = Long.parseLong(ElementText.attribute(element, "h"));
+        } else if (connecting != null) {
+            establish(element, connecting);
+        } else {
+            handled++;
+            if (ElementText.attribute(element, "type").equals("error")) {
+                generator.fail(jid() + " received an error: " + ElementText.excerpt(element));
+            } else if (element.contains("urn:xmpp:ping") && element.startsWith("<iq")) {
+                send("<iq xmlns='jabber:client' type='result' id='" + ElementText.attribute(element, "id") + "'/>");
+            } else {
+                handler.accept(element);
+            }
+        }
+    }
+
+    private void establish(String element, CompletableFuture<Void> established) {
+        if (element.startsWith("<enabled") || element.startsWith("<resumed")) {
+            resumptionId = resumptionId.isEmpty() ? ElementText.attribute(element, "id") : resumptionId;
+            if (resumptionId.isEmpty()) {
+                generator.fail("the session of " + jid() + " is not resumable: " + element);
+            }
+            connecting = null;
+            established.complete(null);
+        } else if (element.contains("</jid>")) {
+            write("<enable " + SM + " resume='true'/>");
+        } else if (element.contains("<resource-constraint")) {
+            Objects.requireNonNull(connection).close(element);
+        } else {
+            generator.fail(jid() + " could not establish its session: " + ElementText.excerpt(element));
+        }
+    }
+
+    /** Queues a response, which the connection flushes at the end of the current read. */
+    private void write(String element) {
+        Objects.requireNonNull(connection).write(element);
+    }
+
+    @Override
+    public void closed(String reason) {
+        connection = null;
+        if (disconnectExpected) {
+            return;
+        }
+        if (connecting == null || attempts == MAX_ATTEMPTS || reason.contains("not-authorized")) {
+            generator.fail(jid() + " was disconnected: " + ElementText.excerpt(reason));
+        } else {
+            generator.countRetry();
+            long delay = ThreadLocalRandom.current().nextLong(MIN_RETRY_MILLIS, MAX_RETRY_MILLIS);
+            generator.schedule(this::attempt, TimeUnit.MILLISECONDS.toNanos(delay));
+        }
+    }
+}

@@ -1,0 +1,27 @@
+package org.trestle.deploy.bench.conference;
+
+import java.io.IOException;
+import java.util.List;
+import org.trestle.deploy.bench.client.ClientEndpoint;
+import org.trestle.deploy.bench.client.DirectChat;
+import org.trestle.deploy.bench.client.LoadGenerator;
+import org.trestle.deploy.bench.server.XmppBenchmarkServer;
+
+/** Direct messages between TLS clients, each of which has at most one message in flight. */
+final class ChatWorkload extends TrafficWorkload {
+
+    ChatWorkload(ConferenceOptions options, double fsyncMillis) {
+        super(options, fsyncMillis, options.chatClients(), options.chatWarmUpSeconds(), "clients");
+    }
+
+    @Override
+    public String title() {
+        return "Chat";
+    }
+
+    @Override
+    List<DirectChat> open(LoadGenerator generator, XmppBenchmarkServer server, int first, int count)
+            throws IOException {
+        return DirectChat.ring(generator, generator.login(ClientEndpoint.tcp(server), count));
+    }
+}

@@ -1,0 +1,50 @@
+package org.trestle.deploy.bench.conference;
+
+import com.sun.management.UnixOperatingSystemMXBean;
+import java.lang.management.ManagementFactory;
+import java.util.List;
+import org.trestle.deploy.bench.BenchmarkArguments;
+
+/** The workloads, sizes and durations of {@code deploy/bench conference}. */
+record ConferenceOptions(
+        List<String> workloads,
+        int seconds,
+        int warmUpSeconds,
+        int meetings,
+        int chatClients,
+        int stormSessions,
+        int idleClients,
+        int rooms) {
+
+    private static final int MAX_IDLE_CLIENTS = 100_000;
+    /** The descriptors that the load generator and a server need for other purposes than clients. */
+    private static final int SPARE_DESCRIPTORS = 1000;
+
+    static ConferenceOptions parse(BenchmarkArguments arguments) {
+        return new ConferenceOptions(
+                arguments.choices("--only", "meetings", "chat", "growth", "storm", "scale"),
+                arguments.number("--seconds", 30, 1),
+                arguments.number("--warm-up", 240, 0),
+                arguments.number("--meetings", 200, 1),
+                arguments.number("--chat-clients", 1000, 2),
+                arguments.number("--storm-sessions", 10_000, 1),
+                arguments.number("--idle-clients", possibleClients(), 10),
+                arguments.number("--rooms", 20_000, 0));
+    }
+
+    private static int possibleClients() {
+        long descriptors = ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system
+                ? system.getMaxFileDescriptorCount()
+                : Long.MAX_VALUE;
+        return (int) Math.min(MAX_IDLE_CLIENTS, descriptors - SPARE_DESCRIPTORS);
+    }
+
+    boolean runs(String workload) {
+        return workloads.contains(workload);
+    }
+
+    /** The meetings have already warmed up most of the code that chat uses. */
+    int chatWarmUpSeconds() {
+        return runs("meetings") ? warmUpSeconds / 6 : warmUpSeconds;
+    }
+}

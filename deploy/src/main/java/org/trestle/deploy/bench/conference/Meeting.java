@@ -1,0 +1,129 @@
+package org.trestle.deploy.bench.conference;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.trestle.deploy.bench.client.Conversation;
+import org.trestle.deploy.bench.client.DirectChat;
+import org.trestle.deploy.bench.client.ElementText;
+import org.trestle.deploy.bench.server.XmppBenchmarkServer;
+
+/**
+ * One room and its participants. Every stanza carries the room's next sequence number, and is complete when each of its
+ * recipients has received it once. Any other numbered stanza is a duplicate or out of order.
+ */
+final class Meeting implements Conversation {
+    static final int PARTICIPANTS = 5;
+    /** The repeating mix of stanzas: Chat, Presence update, IQ to the focus, Leave and Join. */
+    private static final String MIX = "CPICPCIPCLJCPICPCIPC";
+
+    private static final int EVERYONE = (1 << PARTICIPANTS) - 1;
+
+    private final String room;
+    private final String focus;
+    private final List<Consumer<String>> participants;
+    private final Consumer<String> failures;
+    private Runnable delivered = () -> {};
+    private int step;
+    private long sequence;
+    /** One bit for each participant that has not received the current stanza. */
+    private int awaited;
+    /** The participant that is joining and has not received the subject, or -1. */
+    private int joining = -1;
+    /** The number of other occupants whose presence the joining participant has not received. */
+    private int awaitedOccupants;
+
+    private boolean unlocking;
+    private int sender;
+
+    /** @param participants sends a stanza as each of the participants */
+    Meeting(int number, String focus, List<Consumer<String>> participants, Consumer<String> failures) {
+        this.room = "meeting" + number + "@" + XmppBenchmarkServer.ROOMS;
+        this.focus = focus;
+        this.participants = participants;
+        this.failures = failures;
+        // The rooms start at different points of the mix, so that their joins do not coincide.
+        int offset = number % MIX.length();
+        this.step = MIX.charAt(offset) == 'J' ? offset + 1 : offset;
+    }
+
+    /** Creates the room, and lets the participants join one after another. */
+    CompletableFuture<Void> open() {
+        CompletableFuture<Void> opened = new CompletableFuture<>();
+        delivered = () -> {
+            unlocking = true;
+            delivered = () -> joinFrom(1, opened);
+            participants.get(0).accept(MeetingStanzas.unlock(room));
+        };
+        join(0, 1);
+        return opened;
+    }
+
+    private void joinFrom(int participant, CompletableFuture<Void> opened) {
+        if (participant == PARTICIPANTS) {
+            opened.complete(null);
+        } else {
+            delivered = () -> joinFrom(participant + 1, opened);
+            join(participant, participant + 1);
+        }
+    }
+
+    private void join(int participant, int occupants) {
+        joining = participant;
+        awaitedOccupants = occupants - 1;
+        awaited = (1 << occupants) - 1;
+        participants.get(participant).accept(MeetingStanzas.join(occupant(participant), ++sequence));
+    }
+
+    @Override
+    public void sendNext(Runnable whenDelivered) {
+        delivered = whenDelivered;
+        char kind = MIX.charAt(step++ % MIX.length());
+        if (kind == 'J') {
+            join(sender, PARTICIPANTS);
+            return;
+        }
+        sender = (sender + 1) % PARTICIPANTS;
+        sequence++;
+        awaited = kind == 'I' ? 1 << sender : EVERYONE;
+        participants
+                .get(sender)
+                .accept(
+                        switch (kind) {
+                            case 'C' -> DirectChat.message(room, "groupchat", sequence);
+                            case 'P' -> MeetingStanzas.update(occupant(sender), sequence);
+                            case 'I' -> MeetingStanzas.focusRequest(focus, room, sequence);
+                            default -> MeetingStanzas.leave(occupant(sender), sequence);
+                        });
+    }
+
+    private String occupant(int participant) {
+        return room + "/p" + participant;
+    }
+
+    /** Verifies a stanza that a participant has received. */
+    void received(int participant, String stanza) {
+        long number = ElementText.sequence(stanza);
+        if (number == sequence && (awaited & (1 << participant)) != 0) {
+            awaited &= ~(1 << participant);
+        } else if (number >= 0 && participant == joining && awaitedOccupants > 0 && stanza.startsWith("<presence")) {
+            awaitedOccupants--;
+        } else if (number >= 0) {
+            failures.accept("a duplicate or a change of order: " + occupant(participant) + " received stanza " + number
+                    + " while " + sequence + " was in flight");
+            return;
+        } else if (participant == joining && stanza.contains("<subject")) {
+            joining = -1;
+            if (awaitedOccupants > 0) {
+                failures.accept("a loss: " + occupant(participant) + " joined without the presence of every occupant");
+            }
+        } else if (unlocking && stanza.startsWith("<iq")) {
+            unlocking = false;
+        } else {
+            return;
+        }
+        if (awaited == 0 && joining < 0) {
+            delivered.run();
+        }
+    }
+}

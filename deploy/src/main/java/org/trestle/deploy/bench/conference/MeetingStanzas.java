@@ -1,0 +1,61 @@
+package org.trestle.deploy.bench.conference;
+
+import org.trestle.deploy.bench.client.ElementText;
+
+/** The stanzas of a meeting's participants, modeled on those of Jitsi Meet. Each carries a sequence number. */
+final class MeetingStanzas {
+    private static final int PRESENCE_PAYLOAD_BYTES = 2000;
+    private static final String PRESENCE_PAYLOAD = presencePayload();
+
+    private MeetingStanzas() {}
+
+    private static String presencePayload() {
+        StringBuilder payload = new StringBuilder("<nick xmlns='http://jabber.org/protocol/nick'>Participant</nick>"
+                + "<stats-id xmlns='urn:example:meeting'>Adeline-x7Q</stats-id>"
+                + "<audiomuted xmlns='http://jitsi.org/jitmeet/audio'>false</audiomuted>"
+                + "<videomuted xmlns='http://jitsi.org/jitmeet/video'>false</videomuted>"
+                + "<features xmlns='urn:example:meeting'><feature var='urn:xmpp:jingle:apps:rtp:audio'/>"
+                + "<feature var='urn:xmpp:jingle:apps:rtp:video'/><feature var='urn:xmpp:jingle:apps:dtls:0'/></features>"
+                + "<SourceInfo xmlns='urn:example:meeting'>{");
+        for (int source = 0; payload.length() < PRESENCE_PAYLOAD_BYTES; source++) {
+            payload.append("\"7c3f9a1e-v")
+                    .append(source)
+                    .append("\":{\"muted\":false,\"videoType\":\"camera\",\"codecs\":\"av1,vp9,vp8,h264\"},");
+        }
+        return payload.append("\"end\":0}</SourceInfo>").toString();
+    }
+
+    static String join(String occupant, long sequence) {
+        return presence(occupant, sequence, "<x xmlns='http://jabber.org/protocol/muc'><history maxstanzas='0'/></x>");
+    }
+
+    static String update(String occupant, long sequence) {
+        return presence(occupant, sequence, "");
+    }
+
+    private static String presence(String occupant, long sequence, String extension) {
+        return "<presence xmlns='jabber:client' to='" + occupant + "'>" + status(sequence) + extension
+                + PRESENCE_PAYLOAD + "</presence>";
+    }
+
+    static String leave(String occupant, long sequence) {
+        return "<presence xmlns='jabber:client' type='unavailable' to='" + occupant + "'>" + status(sequence)
+                + "</presence>";
+    }
+
+    private static String status(long sequence) {
+        return "<status>" + ElementText.marker(sequence) + "</status>";
+    }
+
+    static String focusRequest(String focus, String room, long sequence) {
+        return "<iq xmlns='jabber:client' type='set' id='f" + sequence + "' to='" + focus
+                + "'><conference xmlns='http://jitsi.org/protocol/focus' room='" + room + "'>"
+                + ElementText.marker(sequence) + "</conference></iq>";
+    }
+
+    /** Returns the request that accepts the default configuration of a new room (XEP-0045, section 10.1.2). */
+    static String unlock(String room) {
+        return "<iq xmlns='jabber:client' type='set' id='unlock' to='" + room
+                + "'><query xmlns='http://jabber.org/protocol/muc#owner'><x xmlns='jabber:x:data' type='submit'/></query></iq>";
+    }
+}

@@ -1,0 +1,129 @@
+package org.trestle.deploy.bench.conference;
+
+import java.io.IOException;
+import java.util.List;
+import java.util.Locale;
+import org.trestle.deploy.bench.PerformanceTarget;
+import org.trestle.deploy.bench.Workload;
+import org.trestle.deploy.bench.client.ClientEndpoint;
+import org.trestle.deploy.bench.client.CpuReading;
+import org.trestle.deploy.bench.client.DeliverySequence;
+import org.trestle.deploy.bench.client.DirectChat;
+import org.trestle.deploy.bench.client.LoadGenerator;
+import org.trestle.deploy.bench.client.ResumableClient;
+import org.trestle.deploy.bench.server.TrestleXmppServer;
+import org.trestle.deploy.bench.server.XmppBenchmarkServer;
+
+/**
+ * Kills the node of many sessions, and measures the time until all have resumed on the other nodes. A server with one
+ * node cannot resume them, so its result is the time that it needs to log the same clients in.
+ */
+final class ReconnectStormWorkload implements Workload<XmppBenchmarkServer> {
+    private static final double TARGET = 0.5;
+    private static final int SENDERS = 20;
+    private static final int MESSAGES_PER_SESSION = 3;
+
+    private final int sessions;
+
+    ReconnectStormWorkload(int sessions) {
+        this.sessions = sessions;
+    }
+
+    @Override
+    public String title() {
+        return String.format(Locale.ROOT, "Reconnect storm of %,d sessions", sessions);
+    }
+
+    @Override
+    public String unit() {
+        return "seconds until all are back";
+    }
+
+    @Override
+    public int seconds() {
+        return sessions / 200;
+    }
+
+    @Override
+    public List<PerformanceTarget> targets() {
+        return ConferenceBench.relativeToPeers(TARGET);
+    }
+
+    @Override
+    public Sample run(XmppBenchmarkServer server) throws IOException {
+        try (LoadGenerator generator = new LoadGenerator()) {
+            if (server instanceof TrestleXmppServer cluster) {
+                return failOver(generator, cluster);
+            }
+            CpuReading before = CpuReading.take(server.processes());
+            generator.login(ClientEndpoint.tcp(server), sessions);
+            return result("logged in", CpuReading.take(server.processes()).since(before), generator.retries());
+        }
+    }
+
+    private Sample failOver(LoadGenerator generator, TrestleXmppServer cluster) throws IOException {
+        List<ClientEndpoint> nodes = ClientEndpoint.tcp(cluster);
+        List<ClientEndpoint> survivors = nodes.subList(1, nodes.size());
+        List<ResumableClient> clients = generator.login(nodes.subList(0, 1), sessions);
+        List<ResumableClient> senders = generator.login(survivors, SENDERS);
+        List<DeliverySequence> deliveries = clients.stream()
+                .map(client -> new DeliverySequence(client.jid(), generator::fail))
+                .toList();
+        generator.run(() -> {
+            for (int i = 0; i < sessions; i++) {
+                clients.get(i).onStanza(deliveries.get(i)::accept);
+            }
+        });
+
+        // The first message is delivered before the crash, the second is in flight, and the third is sent after it.
+        generator.run(() -> sendToAll(senders, clients, 1));
+        awaitDeliveries(generator, deliveries, 1);
+        generator.run(() -> {
+            clients.forEach(ResumableClient::expectDisconnect);
+            sendToAll(senders, clients, 2);
+        });
+        List<Long> processes = cluster.processes().subList(1, nodes.size());
+        int retriesBefore = generator.retries();
+        CpuReading before = CpuReading.take(processes);
+        cluster.killFirstNode();
+        generator.run(() -> sendToAll(senders, clients, MESSAGES_PER_SESSION));
+        generator.forEach(
+                sessions,
+                LoadGenerator.PARALLEL_LOGINS,
+                i -> clients.get(i).resumeAt(survivors.get(i % survivors.size())),
+                "the resumptions");
+        CpuReading used = CpuReading.take(processes).since(before);
+
+        awaitDeliveries(generator, deliveries, MESSAGES_PER_SESSION);
+        generator.awaitAcknowledgements();
+        String outcome = String.format(
+                Locale.ROOT, "resumed; all %,d messages arrived once and in order", sessions * MESSAGES_PER_SESSION);
+        return result(outcome, used, generator.retries() - retriesBefore);
+    }
+
+    private static void sendToAll(List<ResumableClient> senders, List<ResumableClient> clients, int sequence) {
+        for (int i = 0; i < clients.size(); i++) {
+            senders.get(i % senders.size())
+                    .send(DirectChat.message(clients.get(i).jid(), "chat", sequence));
+        }
+    }
+
+    private static void awaitDeliveries(LoadGenerator generator, List<DeliverySequence> deliveries, int messages)
+            throws IOException {
+        generator.awaitCondition(
+                () -> deliveries.stream().allMatch(sequence -> sequence.received() == messages),
+                "messages that were never delivered");
+    }
+
+    private Sample result(String outcome, CpuReading used, int retries) {
+        return new Sample(
+                used.seconds(),
+                String.format(
+                        Locale.ROOT,
+                        "%s; %,d retries; %.2f ms of CPU per session; %s",
+                        outcome,
+                        retries,
+                        used.serverMicros() / 1000.0 / sessions,
+                        used.describe()));
+    }
+}
