@@ -45,6 +45,7 @@ final class RaftHandler {
 
     private final RaftContext raft;
     private final Dependencies dependencies;
+    private final GroupCommit groupCommit;
     private volatile long settledAt = Long.MAX_VALUE;
 
     /** The handler's collaborators. */
@@ -62,6 +63,7 @@ final class RaftHandler {
     RaftHandler(RaftContext raft, Dependencies dependencies) {
         this.raft = raft;
         this.dependencies = dependencies;
+        this.groupCommit = new GroupCommit(raft.getThreadContext(), dependencies.timers()::nanos);
     }
 
     /**
@@ -81,34 +83,42 @@ final class RaftHandler {
     CompletableFuture<RaftCodec.Envelope> serve(MemberId from, RaftCodec.Envelope message) {
         CompletableFuture<RaftCodec.Envelope> answer = new CompletableFuture<>();
         raft.getThreadContext().execute(() -> {
-            try {
-                CompletableFuture<?> admitted = admit(from, message);
-                if (message.message() instanceof CommandRequest) {
-                    // The command is committed by now. Advance the SyncMark before responding.
-                    admitted.whenCompleteAsync(
-                            (response, error) -> {
-                                dependencies.appends.markCommitted();
-                                answer(answer, response, error);
-                            },
-                            raft.getThreadContext());
-                } else {
-                    admitted.whenComplete((response, error) -> answer(answer, response, error));
-                }
-            } catch (StorageException failure) {
-                LOG.error(
-                        "Disk failure: the log in {} cannot be written; this node stops",
-                        raft.getStorage().directory(),
-                        failure);
-                dependencies.halt.halt("the log cannot be written: " + failure);
-                answer.completeExceptionally(failure);
-            } catch (DiskSpaceGuard.Full stopping) {
-                answer.completeExceptionally(stopping);
-            } catch (RuntimeException failure) {
-                LOG.error("A Raft message from node={} could not be handled", from.id(), failure);
-                answer.completeExceptionally(failure);
+            if (message.message() instanceof CommandRequest && settled()) {
+                groupCommit.add(from, () -> handle(from, message, answer));
+            } else {
+                handle(from, message, answer);
             }
         });
         return answer;
+    }
+
+    private void handle(MemberId from, RaftCodec.Envelope message, CompletableFuture<RaftCodec.Envelope> answer) {
+        try {
+            CompletableFuture<?> admitted = admit(from, message);
+            if (message.message() instanceof CommandRequest) {
+                // The command is committed by now. Advance the SyncMark before responding.
+                admitted.whenCompleteAsync(
+                        (response, error) -> {
+                            dependencies.appends.markCommitted();
+                            answer(answer, response, error);
+                        },
+                        raft.getThreadContext());
+            } else {
+                admitted.whenComplete((response, error) -> answer(answer, response, error));
+            }
+        } catch (StorageException failure) {
+            LOG.error(
+                    "Disk failure: the log in {} cannot be written; this node stops",
+                    raft.getStorage().directory(),
+                    failure);
+            dependencies.halt.halt("the log cannot be written: " + failure);
+            answer.completeExceptionally(failure);
+        } catch (DiskSpaceGuard.Full stopping) {
+            answer.completeExceptionally(stopping);
+        } catch (RuntimeException failure) {
+            LOG.error("A Raft message from node={} could not be handled", from.id(), failure);
+            answer.completeExceptionally(failure);
+        }
     }
 
     private void answer(CompletableFuture<RaftCodec.Envelope> answer, Object response, @Nullable Throwable error) {

@@ -38,7 +38,7 @@ public final class RoomCommitter {
      * The milliseconds between two batches of messages. A large room uses the longer period, because its occupants
      * receive all messages of a log entry in one write.
      */
-    private static final int BATCH_PERIOD_MILLIS = 5;
+    private static final int BATCH_PERIOD_MILLIS = 3;
 
     private static final int LARGE_ROOM_PERIOD_MILLIS = 20;
 

@@ -1,0 +1,112 @@
+package org.trestle.cluster.raft;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import jdk.jfr.Recording;
+import jdk.jfr.consumer.RecordingFile;
+import org.trestle.cluster.log.LogTuning;
+import org.trestle.cluster.raft.EngineCluster.Node;
+import org.trestle.cluster.sim.SimNetwork;
+
+/**
+ * Counts what three real engines spend on commands. Time is simulated, so the counts do not depend on the machine. Must
+ * be loaded by {@link SimulatedTime}.
+ */
+public final class CommitCost {
+    private static final int COMMANDS = 300;
+    private static final Duration ONE_WAY = Duration.ofNanos(100_000);
+    private static final Duration LIMIT = Duration.ofSeconds(10);
+
+    private final EngineCluster cluster;
+    private final List<CompletableFuture<?>> results = new ArrayList<>();
+    private int requests;
+    private long longestDelayNanos;
+
+    private CommitCost(Path directory) {
+        SimWorld.begin(1);
+        cluster = new EngineCluster(directory, LogTuning.LAN, 1);
+    }
+
+    /**
+     * Submits commands and returns the log entries, the fsyncs of all nodes and the Raft requests per command, and the
+     * longest delay of a command in milliseconds.
+     *
+     * @param perSecond the average rate at which commands arrive, at random times and nodes; or 0 for one follower that
+     *     submits each command when the previous one has completed
+     */
+    public static Map<String, Double> measure(Path directory, int perSecond) throws IOException {
+        CommitCost cost = new CommitCost(directory);
+        try {
+            return cost.run(directory.resolve("fsyncs.jfr"), perSecond);
+        } finally {
+            cost.cluster.alive().forEach(cost.cluster::kill);
+        }
+    }
+
+    private Map<String, Double> run(Path recorded, int perSecond) throws IOException {
+        cluster.form();
+        cluster.timers.advance(Duration.ofSeconds(1));
+        cluster.network.latency(ONE_WAY, ONE_WAY.multipliedBy(2));
+        cluster.network.faults((subject, request, answer) -> {
+            requests += subject.equals(RaftLink.SUBJECT) && !answer ? 1 : 0;
+            return SimNetwork.Fate.ORDINARY;
+        });
+        long firstIndex = lastIndex();
+        try (Recording recording = new Recording()) {
+            recording.enable("jdk.FileForce").withoutThreshold().withoutStackTrace();
+            recording.start();
+            submitAll(perSecond);
+            recording.dump(recorded);
+        }
+        long fsyncs = RecordingFile.readAllEvents(recorded).stream()
+                .filter(force -> force.getString("path") != null
+                        && Path.of(force.getString("path")).startsWith(recorded.getParent()))
+                .count();
+        return Map.of(
+                "entries", (lastIndex() - firstIndex) / (double) COMMANDS,
+                "fsyncs", fsyncs / (double) COMMANDS,
+                "requests", requests / (double) COMMANDS,
+                "delay", longestDelayNanos / 1e6);
+    }
+
+    private void submitAll(int perSecond) {
+        List<Node> nodes = cluster.alive();
+        Node follower = nodes.stream()
+                .filter(node -> !node.log().status().leading())
+                .findFirst()
+                .orElseThrow();
+        for (int i = 0; i < COMMANDS; i++) {
+            if (perSecond == 0) {
+                cluster.await("a command", submit(follower), LIMIT);
+            } else {
+                submit(nodes.get(SimWorld.random.nextInt(nodes.size())));
+                double seconds = -Math.log(1 - SimWorld.random.nextDouble()) / perSecond;
+                cluster.timers.advance(Duration.ofNanos((long) (seconds * 1e9)));
+            }
+        }
+        results.forEach(result -> cluster.await("a command", result, LIMIT));
+    }
+
+    private CompletableFuture<?> submit(Node node) {
+        long submitted = cluster.timers.nanos();
+        CompletableFuture<?> result = node.log()
+                .submit(("w" + results.size()).getBytes(StandardCharsets.UTF_8))
+                .thenRun(() -> longestDelayNanos = Math.max(longestDelayNanos, cluster.timers.nanos() - submitted))
+                .toCompletableFuture();
+        results.add(result);
+        return result;
+    }
+
+    private long lastIndex() {
+        return cluster.alive().stream()
+                .mapToLong(node -> node.log().context().getLogWriter().getLastIndex())
+                .max()
+                .orElseThrow();
+    }
+}
