@@ -89,6 +89,9 @@ final class FrameWriter {
 
     /** Flushes the queued frames. This happens automatically at the end of the event loop iteration. */
     void flush() {
+        if (!scheduled) {
+            return; // Even an empty flush passes through the TLS engine.
+        }
         scheduled = false;
         writeBatch();
         channel.flush();

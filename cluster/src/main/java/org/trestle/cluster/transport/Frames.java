@@ -29,6 +29,13 @@ final class Frames {
      */
     static final int CONTROL_LINK = 1;
 
+    /**
+     * Another value of the fourth byte of a greeting, which is followed by the number of the sender's event loop in two
+     * bytes. The receiver reads the link on its own loop with that number. An acknowledgement that it sends from there
+     * thus arrives on the loop that waits for it, and no second thread has to be woken. Earlier releases ignore it.
+     */
+    static final int PAIRED_LINK = 2;
+
     private Frames() {}
 
     /** Returns the newest version that both this node and the given range support, or 0 if there is none. */

@@ -5,6 +5,7 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.EventLoop;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import java.io.IOException;
@@ -147,8 +148,7 @@ final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSin
             int newest = body.readUnsignedByte();
             int code = body.readUnsignedByte();
             int oldest = body.isReadable() ? body.readUnsignedByte() : newest;
-            boolean control = body.isReadable() && body.readUnsignedByte() == Frames.CONTROL_LINK;
-            joinPlane(control, () -> onGreeting(known, newest, oldest, code, out));
+            joinPlane(body, () -> onGreeting(known, newest, oldest, code, out));
         } else if (role == LinkRole.TELLS && kind == FrameKind.TELL) {
             dispatchMessage(known.node(), subject, body);
         } else if (role == LinkRole.REQUESTS && kind == FrameKind.REQUEST) {
@@ -161,8 +161,10 @@ final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSin
     /**
      * Moves the connection to an event loop of the control plane or the data plane, and answers the greeting there. The
      * peer sends nothing until it has that answer.
+     *
+     * @param placement the optional end of the greeting, which selects the loop
      */
-    private void joinPlane(boolean control, Runnable answer) {
+    private void joinPlane(ByteBuf placement, Runnable answer) {
         helloSeen = true;
         ControlThreads threads = context.threads;
         ChannelHandlerContext open = channel;
@@ -171,11 +173,21 @@ final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSin
             return;
         }
         cancelDeadline();
-        LinkHandOff.move(open.channel(), control ? threads.control() : context.group.next(), () -> {
+        LinkHandOff.move(open.channel(), loopFor(placement, threads), () -> {
             if (open.channel().isActive()) {
                 answer.run();
             }
         });
+    }
+
+    private EventLoop loopFor(ByteBuf placement, ControlThreads threads) {
+        int kind = placement.isReadable() ? placement.readUnsignedByte() : 0;
+        if (kind == Frames.CONTROL_LINK) {
+            return threads.control();
+        }
+        return kind == Frames.PAIRED_LINK && placement.readableBytes() >= Short.BYTES
+                ? context.dataLoops.get(placement.readUnsignedShort() % context.dataLoops.size())
+                : context.group.next();
     }
 
     private void onGreeting(Peer known, int newest, int oldest, int code, FrameWriter out) {

@@ -139,12 +139,14 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
         }
         FrameWriter out = new FrameWriter(ctx.channel(), context.limits.queueBytes(), context.meters);
         outbox = out;
-        ByteBuf greeting = Unpooled.buffer(4);
+        ByteBuf greeting = Unpooled.buffer();
         greeting.writeByte(Frames.VERSION);
         greeting.writeByte(link.role().code());
         greeting.writeByte(Frames.OLDEST);
         if (context.isControl(loop)) {
             greeting.writeByte(Frames.CONTROL_LINK);
+        } else if (link.role() == LinkRole.TELLS) {
+            greeting.writeByte(Frames.PAIRED_LINK).writeShort(context.dataLoops.indexOf(loop));
         }
         out.add(FrameKind.HELLO, "", 0, greeting);
     }

@@ -68,6 +68,16 @@ final class FrameWriterTest {
     }
 
     @Test
+    void anEarlyFlushReplacesTheOneAtTheEndOfTheIteration() {
+        FrameWriter outbox = new FrameWriter(channel, 1 << 20, METERS);
+        assertTrue(outbox.add(FrameKind.TELL, "bus", 0, new byte[100]));
+        outbox.flush();
+        channel.runPendingTasks();
+        assertEquals(1, counting.flushes);
+        assertEquals(Frames.overhead("bus") + 100, written().length);
+    }
+
+    @Test
     void keepsTheOrderOfShortAndLongFrames() {
         FrameWriter outbox = new FrameWriter(channel, 1 << 20, METERS);
         int[] sizes = {10, 9_000, 0, 8_192, 40_000, 1, 31_000, 5};

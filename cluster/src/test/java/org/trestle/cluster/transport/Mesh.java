@@ -53,10 +53,18 @@ final class Mesh implements AutoCloseable {
     }
 
     NettyTransport open(TransportIdentity identity, Timers time, TransportLimits limits) throws Exception {
-        NettyTransport transport = new NettyTransport(identity, group, time, limits, meters());
+        return start(new NettyTransport(identity, group, time, limits, meters()));
+    }
+
+    /** Opens a node that has a control plane, as the nodes of the distribution do. */
+    NettyTransport open(NodeId node, ControlThreads threads) throws Exception {
+        return start(new NettyTransport(identity(node), group, threads, timers, TransportLimits.defaults(), meters()));
+    }
+
+    private NettyTransport start(NettyTransport transport) throws Exception {
         all.add(transport);
         await(transport.startOnFreePort("127.0.0.1"));
-        nodes.put(identity.node(), transport);
+        nodes.put(transport.self(), transport);
         return transport;
     }
 

@@ -14,6 +14,7 @@ import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.nio.NioIoHandler;
+import io.netty.util.concurrent.EventExecutor;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -21,9 +22,11 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.AfterEach;
@@ -34,10 +37,12 @@ import org.trestle.cluster.time.SystemTimers;
 
 final class OneWayMessagesTest {
     private final Mesh mesh = new Mesh();
+    private final ControlThreads controlThreads = new ControlThreads(mesh.group);
 
     @AfterEach
     void close() throws Exception {
         mesh.close();
+        controlThreads.close();
     }
 
     /** Completes on {@code loop} when its link from {@code a} to B takes messages. */
@@ -58,6 +63,20 @@ final class OneWayMessagesTest {
 
     private static ByteBuf number(int sender, int value) {
         return Unpooled.buffer(8).writeInt(sender).writeInt(value);
+    }
+
+    /** Both nodes share one group here, so the loop with the sender's number is the sender's loop itself. */
+    @Test
+    void aMessageArrivesOnTheLoopWithTheNumberOfTheSendingLoop() throws Exception {
+        NettyTransport a = mesh.open(A, controlThreads);
+        BlockingQueue<Thread> readers = new LinkedBlockingQueue<>();
+        mesh.open(B, controlThreads).onMessage("bus", (from, body) -> readers.add(Thread.currentThread()));
+        mesh.introduce();
+        for (EventExecutor loop : mesh.group) {
+            await(ready(a, (EventLoop) loop));
+            loop.execute(() -> a.send(B, "bus", number(0, 0)));
+            assertTrue(loop.inEventLoop(readers.poll(Mesh.SECONDS, TimeUnit.SECONDS)));
+        }
     }
 
     @Test
