@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeBus.SendResult;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.time.Timers;
 
 /**
  * Manages the frames that one event loop sends to other nodes, and those that are returned to it. Confined to that
@@ -25,6 +26,7 @@ final class LoopSender {
 
     private final TransportBus bus;
     private final EventExecutor loop;
+    private final Timers timers;
     private final int lane;
     private final FrameHeader unaddressedHeader;
     private final Map<NodeId, OutgoingFrames> links = new HashMap<>();
@@ -48,7 +50,8 @@ final class LoopSender {
      */
     private record Awaited(Map<OutgoingFrames, Long> numbers, boolean awaitsResend, Runnable task) {}
 
-    LoopSender(TransportBus bus, EventExecutor loop, int lane) {
+    LoopSender(TransportBus bus, EventExecutor loop, Timers timers, int lane) {
+        this.timers = timers;
         this.bus = bus;
         this.loop = loop;
         this.lane = lane;
@@ -226,7 +229,7 @@ final class LoopSender {
     private void scheduleCheck() {
         if (!checkScheduled) {
             checkScheduled = true;
-            bus.after(
+            timers.after(
                     CHECK_INTERVAL,
                     () -> loop.execute(() -> {
                         checkScheduled = false;

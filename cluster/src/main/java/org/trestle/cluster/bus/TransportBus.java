@@ -5,6 +5,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.EventExecutor;
 import java.time.Duration;
 import java.time.Instant;
@@ -234,7 +235,7 @@ public final class TransportBus implements NodeBus {
 
     private LoopSender fresh(EventExecutor loop) {
         int lane = loops.getAndIncrement();
-        LoopSender sender = new LoopSender(this, loop, lane);
+        LoopSender sender = new LoopSender(this, loop, loop instanceof EventLoop ? timers.on(loop) : timers, lane);
         lanes.put(lane, sender);
         return sender;
     }

@@ -8,6 +8,7 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.io.IOException;
+import java.lang.reflect.Proxy;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -89,6 +90,7 @@ final class TransportBusTest {
         final SimpleMeterRegistry registry = new SimpleMeterRegistry();
         final TransportBus bus;
         long epoch;
+        int messagesSent;
 
         End(NodeId self) {
             this(self, 64 << 20);
@@ -98,13 +100,21 @@ final class TransportBusTest {
             epoch = members.epoch(self);
             PeerTransport transport = network.open(process, self, ADDRESSES.get(self));
             transport.addresses(ADDRESSES);
-            bus = new TransportBus(transport, members, () -> epoch, () -> 7, process, maxBytes, registry);
+            bus = new TransportBus(counting(transport), members, () -> epoch, () -> 7, process, maxBytes, registry);
             bus.receive((from, frame) -> received.add(frame.readInt()));
             bus.onReturned(back -> {
                 assertEquals(7, back.position());
                 (back.acknowledged() ? acknowledged : returned).add(back.frame().readInt());
                 ages.add(Duration.between(back.at(), timers.now()).toSeconds());
             });
+        }
+
+        private PeerTransport counting(PeerTransport transport) {
+            return (PeerTransport) Proxy.newProxyInstance(
+                    getClass().getClassLoader(), new Class<?>[] {PeerTransport.class}, (proxy, method, arguments) -> {
+                        messagesSent += method.getName().equals("send") ? 1 : 0;
+                        return method.invoke(transport, arguments);
+                    });
         }
     }
 
@@ -172,6 +182,29 @@ final class TransportBusTest {
         pass(1000);
         assertEquals(upTo(taken), sender.returned);
         assertEquals(0, sender.registry.get(Budget.USED_METER).gauge().value());
+    }
+
+    /** Guards the cost of the bus: each acknowledgement is a write on one node and a wake-up on the other. */
+    @Test
+    void ordinaryFramesShareAcknowledgementsAndEachUrgentFrameGetsOne() {
+        pass(100);
+        for (int i = 0; i < 1000; i++) {
+            a.bus.send(B, number(i));
+            pass(1);
+        }
+        pass(500);
+        assertEquals(upTo(1000), b.received);
+        assertTrue(b.messagesSent <= 25, b.messagesSent + " acknowledgements in one second");
+
+        b.messagesSent = 0;
+        List<Integer> confirmed = new ArrayList<>();
+        for (int number : upTo(1000)) {
+            a.bus.sendUrgently(B, number(number), () -> confirmed.add(number));
+            pass(1);
+        }
+        pass(10);
+        assertEquals(upTo(1000), confirmed);
+        assertTrue(b.messagesSent <= 1025, b.messagesSent + " acknowledgements of urgent frames");
     }
 
     @Test
