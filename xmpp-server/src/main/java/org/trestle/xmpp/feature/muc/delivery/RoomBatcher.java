@@ -73,8 +73,13 @@ public final class RoomBatcher {
 
     /** Appends a task and runs the queue without delay. */
     void now(EventLoop loop, Runnable task) {
+        queue(loop).waiting.add(task);
+        runNow(loop);
+    }
+
+    /** Runs the loop's queue without delay. */
+    void runNow(EventLoop loop) {
         LoopQueue queue = queue(loop);
-        queue.waiting.add(task);
         queue.after(0, queue);
     }
 

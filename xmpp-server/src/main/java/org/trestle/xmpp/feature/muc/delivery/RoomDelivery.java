@@ -65,7 +65,7 @@ final class RoomDelivery {
     /** How long a write may be delayed. It always follows the writes of earlier events. */
     enum Urgency {
         NOW,
-        /** Batched with the next messages if there are many recipients. */
+        /** Batched with the rest of the log entry, and with the next entries if there are many recipients. */
         SOON,
         /** Batched with the next joins. */
         WITH_OTHERS
@@ -88,6 +88,12 @@ final class RoomDelivery {
 
     /** The loops that have stanzas queued from the current log entry and have not been scheduled yet. */
     private final Set<EventLoop> waiting = new HashSet<>();
+
+    /**
+     * The loops that have messages of small rooms queued from the current log entry. They are woken at the end of the
+     * entry, so that its messages share one frame to the standby and one write per recipient.
+     */
+    private final Set<EventLoop> due = new HashSet<>();
 
     /** The log index of the event being delivered. */
     private long entry;
@@ -131,6 +137,8 @@ final class RoomDelivery {
         closeBatches();
         waiting.forEach(loop -> batcher.schedule(loop, BATCH_PERIOD_MILLIS));
         waiting.clear();
+        due.forEach(batcher::runNow);
+        due.clear();
     }
 
     void all(LiveRoom live, StanzaFactory factory) {
@@ -140,8 +148,12 @@ final class RoomDelivery {
     void all(LiveRoom live, StanzaFactory factory, Urgency urgency) {
         Audience audience = audience(live.occupants());
         audience.here.forEach((loop, recipients) -> {
-            if (urgency != Urgency.SOON || recipients.size() < MIN_BATCHED_RECIPIENTS) {
+            if (urgency != Urgency.SOON) {
                 schedule(loop, new DeliveryBatch(recipients, hooks).add(factory, entry, position, author), urgency);
+            } else if (recipients.size() < MIN_BATCHED_RECIPIENTS) {
+                closeBatch(loop);
+                batcher.add(loop, new DeliveryBatch(recipients, hooks).add(factory, entry, position, author), 0);
+                due.add(loop);
             } else if (batches.computeIfAbsent(loop, first -> new DeliveryBatch(recipients, hooks))
                             .add(factory, entry, position, author)
                             .size()

@@ -17,6 +17,9 @@ public final class OccupantIds {
     public static final FeatureInfo INFO =
             new FeatureInfo("XEP-0421", "Occupant identifiers for semi-anonymous MUCs", "1.0.1");
 
+    /** Looking up the algorithm costs more than computing an ID, and each room message needs one. */
+    private static final ThreadLocal<Mac> MAC = ThreadLocal.withInitial(OccupantIds::newMac);
+
     private OccupantIds() {}
 
     /**
@@ -25,11 +28,19 @@ public final class OccupantIds {
      */
     public static String of(String salt, Jid user) {
         try {
-            Mac mac = Mac.getInstance("HmacSHA256");
+            Mac mac = MAC.get();
             mac.init(new SecretKeySpec(salt.getBytes(StandardCharsets.UTF_8), "HmacSHA256"));
             byte[] id = mac.doFinal(user.bare().toString().getBytes(StandardCharsets.UTF_8));
             return Base64.getUrlEncoder().withoutPadding().encodeToString(Arrays.copyOf(id, 18));
-        } catch (NoSuchAlgorithmException | InvalidKeyException missing) {
+        } catch (InvalidKeyException impossible) {
+            throw new IllegalStateException("HmacSHA256 accepts keys of any length", impossible);
+        }
+    }
+
+    private static Mac newMac() {
+        try {
+            return Mac.getInstance("HmacSHA256");
+        } catch (NoSuchAlgorithmException missing) {
             throw new IllegalStateException("this Java runtime lacks HmacSHA256", missing);
         }
     }
