@@ -19,11 +19,17 @@ public record Change(List<Op> ops, List<byte[]> records, long recordTime) {
     public static final long ABSENT = 0;
 
     /**
+     * Value of {@link Op#expected()} that writes only if there is no row, or if the new value is the later one. Both
+     * values are sequence numbers of four bytes, which wrap around. Requires feature level 5.
+     */
+    public static final long EARLIER_NUMBER = Long.MAX_VALUE - 1;
+
+    /**
      * One write.
      *
      * @param value the new value, or an empty array with {@code delete}
      * @param delete whether the row is deleted
-     * @param expected {@link #ANY}, {@link #ABSENT}, or the version that the row must have
+     * @param expected {@link #ANY}, {@link #ABSENT}, {@link #EARLIER_NUMBER}, or the version that the row must have
      */
     public record Op(String table, String key, byte[] value, boolean delete, long expected) {}
 

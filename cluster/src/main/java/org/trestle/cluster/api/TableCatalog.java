@@ -50,6 +50,8 @@ public final class TableCatalog {
             Map.entry("of-account.last-seen", DURABLE_STATE),
             Map.entry("of-account.offline", DURABLE_STATE),
             Map.entry("of-account.offline-taker", LIVE_STATE),
+            Map.entry("of-account.archive-preferences", CONFIGURATION),
+            Map.entry("archive-senders", LIVE_STATE),
             Map.entry("of-account.reserved-addresses", LIVE_STATE),
 
             // Rooms. The kind applies to the rows of persistent rooms; all rows of a temporary room are live state.

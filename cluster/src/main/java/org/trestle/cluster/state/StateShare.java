@@ -28,6 +28,7 @@ enum StateShare {
     private static final String OF_ROOM = "of-room.";
     private static final String OFFLINE = OF_ACCOUNT + "offline";
     private static final String OFFLINE_CLAIMS = OF_ACCOUNT + "offline-taker";
+    private static final String ARCHIVE_SENDERS = "archive-senders";
     private static final String ACCOUNT_STATUS = OF_ACCOUNT + "standing";
     private static final String SECOND_CREDENTIALS = OF_ACCOUNT + "other-form";
 
@@ -63,6 +64,7 @@ enum StateShare {
         return switch (table) {
             case "rooms", "room-occupants", "room-events" -> ROOMS;
             case OFFLINE_CLAIMS -> MESSAGES;
+            case ARCHIVE_SENDERS -> SESSIONS;
             case ACCOUNT_STATUS, SECOND_CREDENTIALS, ".deleted-names" -> ACCOUNTS;
             default -> table.startsWith(OF_ROOM) ? ROOMS : belowLevel5(table);
         };
@@ -81,12 +83,17 @@ enum StateShare {
 
     /**
      * Returns whether writes to a table are exempt from the quotas from feature level 5 on; their size is still
-     * counted. These tables have at most one small row per account, and are needed to deliver messages, to change a
+     * counted. These tables have at most one small row per account or session, and are needed to deliver messages, to change a
      * password, and to disable or delete an account. The store's table has a fixed maximum number of small rows.
      */
     static boolean isAlwaysAdmitted(String table) {
         return switch (table) {
-            case OFFLINE_CLAIMS, ACCOUNT_STATUS, SECOND_CREDENTIALS, ".deleted-names", RecordHead.TABLE -> true;
+            case OFFLINE_CLAIMS,
+                    ARCHIVE_SENDERS,
+                    ACCOUNT_STATUS,
+                    SECOND_CREDENTIALS,
+                    ".deleted-names",
+                    RecordHead.TABLE -> true;
             default -> false;
         };
     }

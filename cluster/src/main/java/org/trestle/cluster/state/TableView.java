@@ -1,5 +1,6 @@
 package org.trestle.cluster.state;
 
+import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.EnumMap;
@@ -193,12 +194,22 @@ final class TableView {
             if (op.expected() != Change.ANY) {
                 Row row = table(op.table()).get(op.key());
                 long version = row == null ? Change.ABSENT : row.version();
-                if (version != op.expected()) {
+                if (op.expected() == Change.EARLIER_NUMBER ? !isLater(op.value(), row) : version != op.expected()) {
                     return new Reply(Reply.Status.CONFLICT, index, op.table() + "/" + op.key());
                 }
             }
         }
         return null;
+    }
+
+    private static boolean isLater(byte[] number, @Nullable Row row) {
+        if (row == null || row.value().length != Integer.BYTES) {
+            return true;
+        }
+        return number.length == Integer.BYTES
+                && ByteBuffer.wrap(number).getInt()
+                                - ByteBuffer.wrap(row.value()).getInt()
+                        > 0;
     }
 
     /** Replaces the content. The returned task notifies watchers of the differences. */

@@ -2,6 +2,7 @@ package org.trestle.xmpp.endpoint;
 
 import java.util.LinkedHashSet;
 import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.Priority;
@@ -25,6 +26,7 @@ public final class CongestionTracker {
     private final Endpoint endpoint;
     private final EndpointContext context;
     private final AtomicLong inFlightBytes = new AtomicLong();
+    private final AtomicInteger queuedDeliveries = new AtomicInteger();
     private final Set<StanzaSource> pausedSources = new LinkedHashSet<>(4);
     private boolean slow;
     private long slowSinceNanos;
@@ -65,6 +67,22 @@ public final class CongestionTracker {
         int size = stanza.footprint();
         inFlightBytes.addAndGet(-size);
         context.memory().routing().release(size);
+    }
+
+    /**
+     * Counts a stanza in the event loop's task queue that must not be overtaken by one that the loop delivers without
+     * queuing. Thread-safe.
+     */
+    public void beginQueuedDelivery() {
+        queuedDeliveries.incrementAndGet();
+    }
+
+    public void endQueuedDelivery() {
+        queuedDeliveries.decrementAndGet();
+    }
+
+    public boolean hasQueuedDeliveries() {
+        return queuedDeliveries.get() > 0;
     }
 
     /** Returns whether the peer has stopped keeping up with its output. */

@@ -8,9 +8,11 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
+import org.trestle.xmpp.endpoint.order.SenderOrder;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.PeerPriorities;
 import org.trestle.xmpp.policy.SessionLimits;
+import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.StreamError;
@@ -191,8 +193,15 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
         }
     }
 
+    /** Delivers an archived message, which every node derives from the replicated log. It may be refused. */
+    public final Delivery deliverFromLog(
+            Message message, LogPosition position, @Nullable StanzaSource source, boolean copy, Priority sender) {
+        onLogPosition(position);
+        return outbox.deliver(message, source, copy, sender, position);
+    }
+
     /**
-     * Records the log position of a room stanza. It is called whether the stanza is then written, deferred or
+     * Records the log position of a stanza. It is called whether the stanza is then written, deferred or
      * discarded.
      */
     protected void onLogPosition(LogPosition position) {}
@@ -260,6 +269,11 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
     }
 
     // Inbound stanzas, which subclasses handle.
+
+    /** Returns what keeps the peer's archived and other stanzas in order, or null if nothing does. */
+    public @Nullable SenderOrder order() {
+        return null;
+    }
 
     /**
      * Accounts for the memory of a request from the peer until {@code done} completes, and stops reading from the peer

@@ -24,7 +24,7 @@ public final class Endpoints {
         }
 
         @Override
-        public void appendFromLog(String session, Stanza stanza, long logIndex, int indexInEntry) {}
+        public void appendFromLog(String session, Stanza stanza, long logIndex, int indexInEntry, boolean copy) {}
     };
 
     private final Map<String, Endpoint> byId = new ConcurrentHashMap<>();
@@ -112,8 +112,15 @@ public final class Endpoints {
         /**
          * Adds a stanza from the replicated log to the session's replica. The session's own node also delivers it, as
          * long as that node is alive.
+         *
+         * @param copy whether other sessions get the stanza too
          */
-        void appendFromLog(String session, Stanza stanza, long logIndex, int indexInEntry);
+        void appendFromLog(String session, Stanza stanza, long logIndex, int indexInEntry, boolean copy);
+
+        /** Adds a room stanza, which all occupants get. */
+        default void appendFromLog(String session, Stanza stanza, long logIndex, int indexInEntry) {
+            appendFromLog(session, stanza, logIndex, indexInEntry, true);
+        }
     }
 
     public void replicas(Replicas listener) {

@@ -1,6 +1,7 @@
 package org.trestle.xmpp.endpoint;
 
 import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.endpoint.order.DeliveryPaths;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 
@@ -21,4 +22,7 @@ public interface StanzaRouter {
      * Thread-safe.
      */
     boolean routeWhenServing(Message message);
+
+    /** Returns the operations with which a sender keeps archived and other stanzas in order. */
+    DeliveryPaths paths();
 }

@@ -139,6 +139,12 @@ public interface FeatureContext {
     /** Registers a handler for messages that no resource can receive. Handlers are tried in installation order. */
     void undeliverable(UndeliverableMessageHandler handler);
 
+    /** Returns the access to the archives and offline messages of accounts. */
+    StoredMessages storedMessages();
+
+    /** Returns whether an account belongs to a {@linkplain #markEssential service}. Thread-safe. */
+    boolean isInfrastructure(BareJid account);
+
     /** The name and version of this program. */
     record Product(String name, String version) {}
 }

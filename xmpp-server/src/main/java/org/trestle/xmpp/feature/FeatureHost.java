@@ -53,6 +53,7 @@ public final class FeatureHost implements LocalServices, StreamFeatures, Feature
     private final Map<String, Consumer<Iq>> answers = new HashMap<>();
     private final List<UndeliverableMessageHandler> unreceived = new ArrayList<>();
     private final FeatureDomains services = new FeatureDomains();
+    private final StoredMessages storedMessages = new StoredMessages();
     private final List<AdHocCommand> commands = new ArrayList<>();
     private Function<BareJid, Element> rosters =
             account -> Element.of("query", "jabber:iq:roster").build();
@@ -306,6 +307,11 @@ public final class FeatureHost implements LocalServices, StreamFeatures, Feature
     @Override
     public void serve(DomainService other) {
         services.add(other);
+    }
+
+    @Override
+    public StoredMessages storedMessages() {
+        return storedMessages;
     }
 
     @Override

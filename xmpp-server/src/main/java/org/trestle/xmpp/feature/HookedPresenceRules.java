@@ -47,4 +47,9 @@ record HookedPresenceRules(
     public boolean isSubscriber(BareJid account, Jid watcher) {
         return rules.isSubscriber(account, watcher);
     }
+
+    @Override
+    public boolean isInRoster(BareJid account, Jid contact) {
+        return rules.isInRoster(account, contact);
+    }
 }

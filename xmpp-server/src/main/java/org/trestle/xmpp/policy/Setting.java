@@ -49,6 +49,9 @@ public record Setting<T>(String name, Function<String, @Nullable T> read, Functi
     /** Whether push notifications (XEP-0357) contain the sender and the text. They do not if the row is absent. */
     public static final Setting<Boolean> PUSH_CONTENT = new Setting<>("push.content", any -> true, included -> "on");
 
+    /** Whether message archives (XEP-0313) are turned off. They are on if the row is absent. */
+    public static final Setting<Boolean> ARCHIVES_OFF = new Setting<>("archives_off", any -> true, off -> "on");
+
     /** Returns the setting with the contact addresses for a role (XEP-0157). They must not contain spaces. */
     public static Setting<List<String>> contact(String role) {
         return new Setting<>("contact." + role, text -> List.of(text.split(" ")), all -> String.join(" ", all));

@@ -109,17 +109,17 @@ final class ReplicaStore implements Endpoints.Replicas {
         }
     }
 
-    /** Adds a room stanza to the replica of a session. Called on the thread that applies the log. */
+    /** Adds a stanza from the log to the replica of a session. Called on the thread that applies the log. */
     @Override
     @SuppressWarnings("ReferenceEquality") // Two payloads share their memory only if they are the same object.
-    public void appendFromLog(String session, Stanza stanza, long logIndex, int indexInEntry) {
+    public void appendFromLog(String session, Stanza stanza, long logIndex, int indexInEntry, boolean copy) {
         SessionReplica replica = replicas.get(session);
         if (replica == null) {
             return;
         }
         boolean fits;
         synchronized (replica) {
-            fits = replica.appendFromLog(stanza, logIndex, indexInEntry, stanza.content() == lastFromLog, limits);
+            fits = replica.appendFromLog(stanza, logIndex, indexInEntry, copy, stanza.content() == lastFromLog, limits);
         }
         lastFromLog = stanza.content();
         if (fits) {

@@ -41,7 +41,7 @@ final class SessionReplica {
     private static final int PRESENT_OVERHEAD_BYTES = 152;
 
     /** A stanza that every node derives from the replicated log and delivers to its own sessions. */
-    private record LogStanza(long logIndex, int indexInEntry, Stanza stanza, int sharedBytes) {
+    private record LogStanza(long logIndex, int indexInEntry, Stanza stanza, boolean copy, int sharedBytes) {
         boolean isAfter(long otherLogIndex, int otherIndexInEntry) {
             return logIndex > otherLogIndex || (logIndex == otherLogIndex && indexInEntry > otherIndexInEntry);
         }
@@ -224,8 +224,14 @@ final class SessionReplica {
      * @return false if the stanzas queued for the client exceed the limits
      */
     boolean appendFromLog(
-            Stanza stanza, long newLogIndex, int newIndexInEntry, boolean shared, StreamManagementLimits limits) {
-        LogStanza logStanza = new LogStanza(newLogIndex, newIndexInEntry, stanza, shared ? stanza.payload().length : 0);
+            Stanza stanza,
+            long newLogIndex,
+            int newIndexInEntry,
+            boolean copy,
+            boolean shared,
+            StreamManagementLimits limits) {
+        LogStanza logStanza =
+                new LogStanza(newLogIndex, newIndexInEntry, stanza, copy, shared ? stanza.payload().length : 0);
         if (followsLog && logStanza.isAfter(logIndex, indexInEntry)) {
             fromLog.add(logStanza);
             bytes += stanza.footprint();
@@ -249,7 +255,7 @@ final class SessionReplica {
         unacknowledged.forEach(each -> bytes(out, each));
         for (LogStanza each : fromLog) {
             ByteBuf sent = Unpooled.buffer(256);
-            write(sent, UnacknowledgedQueue.SentStanza.fromLog(each.stanza));
+            write(sent, UnacknowledgedQueue.SentStanza.fromLog(each.stanza, each.copy));
             bytes(out, ByteBufUtil.getBytes(sent));
         }
         duplicateFilter.write(out);

@@ -13,6 +13,7 @@ import org.trestle.xmpp.route.bus.StanzaDropReason;
 import org.trestle.xmpp.route.delivery.StanzaBouncer;
 import org.trestle.xmpp.route.delivery.StanzaDispatcher;
 import org.trestle.xmpp.session.Availability;
+import org.trestle.xmpp.stanza.CallSignals;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 
@@ -54,7 +55,13 @@ final class BareJidRouting {
      */
     void message(BareJid account, Message message, Envelope envelope, @Nullable String excludedSession) {
         switch (message.type()) {
-            case NORMAL, CHAT -> deliverToHighestPriority(account, message, envelope, excludedSession);
+            case NORMAL, CHAT -> {
+                if (CallSignals.isIn(message)) {
+                    ringAll(account, message, envelope, excludedSession);
+                } else {
+                    deliverToHighestPriority(account, message, envelope, excludedSession);
+                }
+            }
             case HEADLINE -> {
                 if (!deliverToAll(account, envelope, 0)) {
                     meters.dropped(StanzaDropReason.HEADLINE_TO_NOBODY);
@@ -62,6 +69,26 @@ final class BareJidRouting {
             }
             case GROUPCHAT -> bounces.bounce(message, StanzaBouncer.SERVICE_UNAVAILABLE);
             case ERROR -> meters.dropped(StanzaDropReason.ERROR_TO_NOBODY);
+        }
+    }
+
+    /** Delivers a call signal (XEP-0353) to every available resource, because clients do not ring for a carbon copy. */
+    private void ringAll(BareJid account, Message message, Envelope envelope, @Nullable String excludedSession) {
+        List<Binding> devices = directory.bindings(account.toString()).stream()
+                .filter(each ->
+                        Availability.isAvailable(each) && !each.session().equals(excludedSession))
+                .toList();
+        RecipientMode mode = devices.size() == 1 ? RecipientMode.ONLY : RecipientMode.EACH;
+        boolean sent = false;
+        for (Binding device : devices) {
+            sent |= delivery.deliverTo(device, mode, envelope);
+        }
+        if (sent) {
+            carbons.received(account, message, envelope, Availability::isAvailable);
+        } else if (devices.isEmpty()) {
+            storeOrBounce(account, message, envelope);
+        } else {
+            bounces.bounce(envelope.stanza(), StanzaBouncer.NODE_UNREACHABLE);
         }
     }
 

@@ -1,7 +1,7 @@
 package org.trestle.xmpp.route;
 
 /** The kind of entity that serves a domain. */
-enum DomainKind {
+public enum DomainKind {
     /** This server, which hosts the domain's accounts. */
     ACCOUNTS,
     /** A component (XEP-0114) that is connected to some node, or may connect. */

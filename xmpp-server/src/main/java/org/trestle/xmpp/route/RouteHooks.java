@@ -1,9 +1,14 @@
 package org.trestle.xmpp.route;
 
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Binding;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.route.bus.Envelope;
+import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.Stanza;
@@ -69,6 +74,9 @@ public final class RouteHooks {
     private @Nullable Filter filter;
     private @Nullable Stamper stamp;
     private @Nullable CarbonBuilder carbons;
+    private @Nullable MessageArchiver archiver;
+    private Consumer<ClientSession> beforeLogDelivery = session -> {};
+    private volatile @Nullable LogMessageRouter logRouter;
 
     /** Adds a filter, which is consulted if all earlier filters let a stanza pass. */
     public void filter(Filter hook) {
@@ -96,6 +104,51 @@ public final class RouteHooks {
         carbons = hook;
     }
 
+    public void archiver(MessageArchiver hook) {
+        requireUnset(archiver);
+        archiver = hook;
+    }
+
+    @Nullable
+    MessageArchiver archiver() {
+        return archiver;
+    }
+
+    /** Adds a hook that runs on a session's event loop before the session gets an archived message. */
+    public void beforeLogDelivery(Consumer<ClientSession> hook) {
+        beforeLogDelivery = beforeLogDelivery.andThen(hook);
+    }
+
+    Consumer<ClientSession> beforeLogDelivery() {
+        return beforeLogDelivery;
+    }
+
+    void logRouter(LogMessageRouter router) {
+        logRouter = router;
+    }
+
+    /**
+     * Delivers an archived message to the sessions that this node serves. Must be called on every node while the
+     * message's log entry is applied.
+     *
+     * @return false if none of the recipient's sessions, on any node, can receive the message
+     */
+    public boolean routeFromLog(LogMessage message) {
+        LogMessageRouter router = logRouter;
+        return router == null || router.route(message);
+    }
+
+    /** Returns whether one of these sessions of the recipient's account would get the message itself. */
+    public static boolean hasRecipient(Message message, List<Binding> sessions) {
+        Predicate<Binding> recipients = LogMessageRouter.recipients(message, sessions);
+        for (int i = 0; i < sessions.size(); i++) {
+            if (recipients.test(sessions.get(i))) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     private static void requireUnset(@Nullable Object hook) {
         if (hook != null) {
             throw new IllegalStateException("another feature has already set this routing hook");
@@ -108,14 +161,19 @@ public final class RouteHooks {
         return hook == null ? null : hook.filter(stanza, source);
     }
 
-    Message sanitized(Message message, BareJid account) {
+    /** See {@link Stamper#sanitized}. */
+    public Message sanitized(Message message, BareJid account) {
         Stamper hook = stamp;
         return hook == null ? message : hook.sanitized(message, account);
     }
 
+    /** Adds a stanza ID to a message that is not archived, unless clients would look for it in the account's archive. */
     Message stamped(Message message, BareJid account) {
         Stamper hook = stamp;
-        return hook == null ? message : hook.stamped(message, account);
+        MessageArchiver archives = archiver;
+        return hook == null || (archives != null && archives.hasArchive(account))
+                ? message
+                : hook.stamped(message, account);
     }
 
     /**
@@ -124,8 +182,11 @@ public final class RouteHooks {
      */
     Message stampedForStorage(Message message, BareJid account, Envelope envelope) {
         Stamper hook = stamp;
-        return hook == null || envelope.sequenceNumber() == 0
-                ? stamped(message, account)
+        if (hook == null) {
+            return message;
+        }
+        return envelope.sequenceNumber() == 0
+                ? hook.stamped(message, account)
                 : hook.stampedDeterministically(message, account, envelope.session(), envelope.sequenceNumber());
     }
 

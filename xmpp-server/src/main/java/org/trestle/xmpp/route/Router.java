@@ -9,13 +9,16 @@ import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Subscription;
+import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.order.DeliveryPaths;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.LocalDomains;
+import org.trestle.xmpp.route.MessageArchiver.Takeover;
 import org.trestle.xmpp.route.bus.BusLink;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.Frame;
@@ -27,6 +30,7 @@ import org.trestle.xmpp.route.component.ComponentDelivery;
 import org.trestle.xmpp.route.component.ComponentRouter;
 import org.trestle.xmpp.route.delivery.FailoverBuffer;
 import org.trestle.xmpp.route.delivery.FailoverRouter;
+import org.trestle.xmpp.route.delivery.LogDispatcher;
 import org.trestle.xmpp.route.delivery.PresenceTracker;
 import org.trestle.xmpp.route.delivery.RemoteBackpressure;
 import org.trestle.xmpp.route.delivery.ReturnedStanzaHandler;
@@ -66,6 +70,8 @@ public final class Router implements StanzaRouter {
 
     private final ReturnedStanzaHandler returnedStanzas;
     private final FailoverRouter failover;
+    private final LogDispatcher logDispatcher;
+    private final DeliveryPaths paths;
     private final Subscription subscription;
     private final Subscription bufferSubscription;
 
@@ -121,6 +127,9 @@ public final class Router implements StanzaRouter {
         returnedStanzas = new ReturnedStanzaHandler(
                 directory, domains, delivery, undelivered, bounces, meters, this::dispatch, components::isOwn);
         failover = new FailoverRouter(failoverBuffer, presenceTracker, link, undelivered, this::dispatch, meters);
+        logDispatcher = new LogDispatcher(dependencies, link, bounces, failover, meters, hooks.beforeLogDelivery());
+        hooks.logRouter(new LogMessageRouter(directory, hooks, logDispatcher));
+        paths = new ClusterDeliveryPaths(dependencies.cluster(), hooks);
         subscription = directory.listen(presenceTracker);
         bufferSubscription = directory.listen(failoverBuffer);
         dependencies.endpoints().onRemoved(presenceTracker::onEndpointRemoved);
@@ -145,6 +154,11 @@ public final class Router implements StanzaRouter {
 
     public ComponentDelivery componentDelivery() {
         return components;
+    }
+
+    @Override
+    public DeliveryPaths paths() {
+        return paths;
     }
 
     public FailoverRouting failover() {
@@ -190,13 +204,20 @@ public final class Router implements StanzaRouter {
         BareJid account = source == null || kind != DomainKind.ACCOUNTS ? null : account(to);
         if (account != null) {
             stamped = hooks.sanitized(message, account);
-            if (directory.bindings(account.toString()).size() > 1) {
-                stamped = hooks.stamped(stamped, account);
-            }
+        }
+        MessageArchiver archiver = hooks.archiver();
+        Takeover takeover = archiver != null && source instanceof Endpoint sender
+                ? archiver.archive(stamped, sender, kind)
+                : Takeover.NONE;
+        if (takeover == Takeover.ALL) {
+            return;
+        }
+        if (account != null && directory.bindings(account.toString()).size() > 1) {
+            stamped = hooks.stamped(stamped, account);
         }
         Envelope envelope = Envelope.of(stamped, source);
         dispatch(kind, to, envelope, null);
-        if (source instanceof ClientSession session) {
+        if (takeover == Takeover.NONE && source instanceof ClientSession session) {
             carbons.sent(session.address(), message, envelope);
         }
     }
@@ -330,5 +351,6 @@ public final class Router implements StanzaRouter {
         subscription.close();
         components.close();
         bufferSubscription.close();
+        logDispatcher.close();
     }
 }

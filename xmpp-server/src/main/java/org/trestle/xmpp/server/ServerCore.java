@@ -27,6 +27,7 @@ import org.trestle.xmpp.endpoint.SessionMemory;
 import org.trestle.xmpp.endpoint.SessionMeters;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.order.DeliveryPaths;
 import org.trestle.xmpp.feature.ExternalServices;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureHost;
@@ -171,6 +172,7 @@ final class ServerCore {
                         dependencies.limits(),
                         priorities,
                         memory,
+                        timers,
                         dependencies.registry()),
                 names::isComponent,
                 features,
@@ -235,6 +237,11 @@ final class ServerCore {
         @Override
         public boolean routeWhenServing(Message message) {
             return router.routeWhenServing(message);
+        }
+
+        @Override
+        public DeliveryPaths paths() {
+            return router.paths();
         }
     }
 

@@ -8,10 +8,13 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.OrderedSender;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
+import org.trestle.xmpp.endpoint.order.SenderOrder;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.SessionLifecycle.Connection;
@@ -40,6 +43,7 @@ public final class ClientSession extends Endpoint {
     private final SessionLifecycle lifecycle;
     private final SessionAttributes attributes = new SessionAttributes();
     private final StreamManager manager;
+    private final @Nullable SenderOrder order;
     private @Nullable RebindOrderGuard rebindGuard;
     private int pings;
 
@@ -54,6 +58,8 @@ public final class ClientSession extends Endpoint {
         this.lifecycle = new SessionLifecycle(phase);
         this.presenceState = new SessionPresence(this, sessions);
         this.manager = sessions.sessionContext().streamManagers().apply(this);
+        // The messages of anonymous users and guests are never archived.
+        this.order = priority() == Priority.ANONYMOUS ? null : new SenderOrder(new OrderedSender(this, this::dispatch));
     }
 
     SessionContext sessionContext() {
@@ -122,11 +128,34 @@ public final class ClientSession extends Endpoint {
             end(StreamError.of(
                     StreamError.Condition.INVALID_FROM,
                     "this stream belongs to " + jid + " and cannot send as " + from));
-        } else if (stanza instanceof Presence sent) {
+            return;
+        }
+        Stanza addressed = stanza.to() == null && !(stanza instanceof Presence) ? stanza.withTo(jid.bareJid()) : stanza;
+        if (order == null) {
+            dispatch(addressed);
+        } else {
+            order.receive(addressed);
+        }
+    }
+
+    private void dispatch(Stanza stanza) {
+        if (deferredStanza() != null && willResend()) {
+            return;
+        }
+        if (stanza instanceof Presence sent) {
             presenceState.handle(sent);
         } else {
-            route(stanza.to() == null ? stanza.withTo(jid.bareJid()) : stanza);
+            route(stanza);
         }
+    }
+
+    @Override
+    public @Nullable SenderOrder order() {
+        return order;
+    }
+
+    private SenderOrder.@Nullable DeferredStanza deferredStanza() {
+        return order == null ? null : order.current();
     }
 
     @Override
@@ -146,6 +175,10 @@ public final class ClientSession extends Endpoint {
      */
     @Override
     public int sequenceNumber() {
+        SenderOrder.DeferredStanza deferred = deferredStanza();
+        if (deferred != null) {
+            return deferred.sequenceNumber();
+        }
         return context().replication().supportsFailover() ? manager.inbound().sequenceNumber() : 0;
     }
 
@@ -220,7 +253,12 @@ public final class ClientSession extends Endpoint {
 
     @Override
     public void deferAckUntil(CompletionStage<?> written) {
-        manager.inbound().deferAckUntil(written);
+        SenderOrder.DeferredStanza deferred = deferredStanza();
+        if (deferred == null) {
+            manager.inbound().deferAckUntil(written);
+        } else {
+            deferred.deferAckUntil(written);
+        }
     }
 
     @Override
@@ -455,7 +493,12 @@ public final class ClientSession extends Endpoint {
             sessions.unregister(this);
         } else {
             manager.recordFinalCount();
-            sessions.removeEnded(this);
+            if (order == null) {
+                sessions.removeEnded(this);
+            } else {
+                // The unavailable presence must not overtake the client's last stanzas.
+                order.whenIdle(() -> sessions.removeEnded(this));
+            }
         }
         manager.releaseQueue();
     }

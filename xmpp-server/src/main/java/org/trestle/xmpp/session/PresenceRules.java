@@ -31,4 +31,7 @@ public interface PresenceRules {
 
     /** Returns whether a bare or full JID is subscribed to the presence of the account. Thread-safe. */
     boolean isSubscriber(BareJid account, Jid watcher);
+
+    /** Returns whether the bare JID of an address is an item of the account's roster. Thread-safe. */
+    boolean isInRoster(BareJid account, Jid contact);
 }

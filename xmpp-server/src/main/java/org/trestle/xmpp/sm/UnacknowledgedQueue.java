@@ -27,8 +27,8 @@ public final class UnacknowledgedQueue {
          * Wraps a stanza that the standby derived from the replicated log, and that the session's node had not reported
          * as sent when it failed.
          */
-        public static SentStanza fromLog(Stanza stanza) {
-            return new SentStanza(stanza, true, Instant.EPOCH, 0);
+        public static SentStanza fromLog(Stanza stanza, boolean copy) {
+            return new SentStanza(stanza, copy, Instant.EPOCH, 0);
         }
 
         private boolean isFromLog() {

@@ -10,7 +10,9 @@ import org.trestle.xmpp.stanza.Message;
 final class EarlyStanzaTest {
     private static EarlyStanza of(String sender, int number) {
         return new EarlyStanza(
-                UnacknowledgedQueue.SentStanza.fromLog(Message.of(Message.Type.CHAT, null, null)), sender, number);
+                UnacknowledgedQueue.SentStanza.fromLog(Message.of(Message.Type.CHAT, null, null), true),
+                sender,
+                number);
     }
 
     @Test

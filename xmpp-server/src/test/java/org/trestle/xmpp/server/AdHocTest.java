@@ -20,6 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.order.DeliveryPaths;
 import org.trestle.xmpp.feature.AdHocCommand;
 import org.trestle.xmpp.feature.AdHocStep;
 import org.trestle.xmpp.feature.ExternalServices;
@@ -78,6 +79,11 @@ final class AdHocTest {
                     @Override
                     public boolean routeWhenServing(Message message) {
                         throw new AssertionError("ad-hoc commands store no messages");
+                    }
+
+                    @Override
+                    public DeliveryPaths paths() {
+                        throw new AssertionError("ad-hoc commands send no archived messages");
                     }
                 },
                 List::of,

@@ -70,7 +70,7 @@ final class UnacknowledgedQueueTest {
 
     @Test
     void aClientAheadOfTheReplicaStillGetsTheStanzasThatOnlyTheStandbyReadFromTheLog() {
-        queue.restore(10, List.of(sent("a"), SentStanza.fromLog(stanza("room"))), 14, NOW);
+        queue.restore(10, List.of(sent("a"), SentStanza.fromLog(stanza("room"), true)), 14, NOW);
         assertQueued("room");
         assertEquals(15, queue.sent());
         assertEquals(NOW, queue.all().get(0).at());

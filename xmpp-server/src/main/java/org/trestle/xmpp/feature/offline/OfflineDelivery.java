@@ -143,13 +143,26 @@ final class OfflineDelivery implements Directory.Listener {
         }
     }
 
-    /** Starts a delivery to the session if its priority allows it. Runs on its event loop. */
+    /** Starts a delivery to the session if it is available and its priority allows it. Runs on its event loop. */
     void available(ClientSession session) {
+        if (session.presence() != null) {
+            start(session);
+        }
+    }
+
+    /**
+     * Sends the offline messages ahead of an archived one. The log can deliver that message as soon as the directory
+     * lists the session as available, which is before the session has handled its own presence. Runs on its event loop.
+     */
+    void beforeLogDelivery(ClientSession session) {
+        if (session.presence() == null && !session.isRestoring()) {
+            start(session);
+        }
+    }
+
+    private void start(ClientSession session) {
         String account = session.address().bareJid().toString();
-        if (session.isClosed()
-                || session.presence() == null
-                || !canReceive(account, session.id())
-                || store.isEmpty(account)) {
+        if (session.isClosed() || !canReceive(account, session.id()) || store.isEmpty(account)) {
             return;
         }
         SessionDelivery now = deliveries.computeIfAbsent(session.id(), id -> new SessionDelivery(session));

@@ -20,8 +20,9 @@ import org.trestle.xmpp.xml.XmlWriter;
  * @param since when it was stored
  * @param dated whether it already has a delay stamp, because it comes from the queue of a session that ended
  * @param restricted whether its sender may be anonymous or a guest, so that it is charged to a separate, smaller quota
+ * @param archived whether the account's archive has the message too
  */
-record OfflineMessage(Message message, Instant since, boolean dated, boolean restricted) {
+record OfflineMessage(Message message, Instant since, boolean dated, boolean restricted, boolean archived) {
     private static final ByteFormat FORMAT = new ByteFormat(1);
     private static final int CHAT = 1;
     private static final int DATED = 2;
@@ -31,8 +32,15 @@ record OfflineMessage(Message message, Instant since, boolean dated, boolean res
      */
     private static final int RESTRICTED = 4;
 
+    /** The flag of a copy of an archived message. Earlier releases ignore it. */
+    private static final int ARCHIVED = 8;
+
     OfflineMessage(Message message, Instant since, boolean dated) {
         this(message, since, dated, false);
+    }
+
+    OfflineMessage(Message message, Instant since, boolean dated, boolean restricted) {
+        this(message, since, dated, restricted, false);
     }
 
     /**
@@ -48,7 +56,8 @@ record OfflineMessage(Message message, Instant since, boolean dated, boolean res
         return FORMAT.write(out -> {
             out.writeByte((message.type() == Message.Type.CHAT ? CHAT : 0)
                     | (dated ? DATED : 0)
-                    | (restricted ? RESTRICTED : 0));
+                    | (restricted ? RESTRICTED : 0)
+                    | (archived ? ARCHIVED : 0));
             out.writeLong(since.toEpochMilli());
             text(out, message.to());
             text(out, message.from());
@@ -82,7 +91,8 @@ record OfflineMessage(Message message, Instant since, boolean dated, boolean res
         Jid to = jid(text(in));
         Jid from = jid(text(in));
         Message message = new Message(type, to, from, text(in), text(in), Payload.of(in.readAllBytes()));
-        return new OfflineMessage(message, since, (flags & DATED) != 0, (flags & RESTRICTED) != 0);
+        return new OfflineMessage(
+                message, since, (flags & DATED) != 0, (flags & RESTRICTED) != 0, (flags & ARCHIVED) != 0);
     }
 
     private static @Nullable String text(DataInputStream in) throws IOException {

@@ -22,6 +22,7 @@ import org.trestle.cluster.api.StateFullException;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.Resource;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.StanzaSource;
@@ -198,6 +199,30 @@ final class OfflineStore {
                         stored.increment();
                     }
                 });
+    }
+
+    /**
+     * Adds a message to a change that the caller commits, if there is room for it.
+     *
+     * @return the task to run when the commit has succeeded or failed, or null if the change is unmodified
+     */
+    @Nullable
+    Runnable addTo(Change.Builder change, BareJid account, String id, OfflineMessage message) {
+        byte[] value = message.encode();
+        Quota quota = new Quota(account.toString(), message.restricted());
+        Size size = size(quota.account(), value);
+        // A state that is full would reject the whole change.
+        if (!tables.admits(Resource.STATE_MESSAGES, Priority.ANONYMOUS) || reserve(quota, size) != Capacity.YES) {
+            return null;
+        }
+        String key = account + "/" + id;
+        change.put(TABLE, key, value);
+        return () -> {
+            release(quota, size);
+            if (tables.get(TABLE, key) != null) {
+                stored.increment();
+            }
+        };
     }
 
     private Capacity reserve(Quota quota, Size size) {

@@ -64,6 +64,11 @@ final class SubscriptionRules implements PresenceRules {
         return rosters.of(account).roster().contact(watcher.bare()).state().from();
     }
 
+    @Override
+    public boolean isInRoster(BareJid account, Jid contact) {
+        return rosters.of(account).roster().contact(contact.bare()).listed();
+    }
+
     /**
      * Broadcasts presence (RFC 6121 4.2.2, 4.4.2, 4.5.2). Initial presence also sends probes (4.3.1) and the pending
      * subscription requests (3.1.2, 3.1.3).

@@ -2,6 +2,7 @@ package org.trestle.xmpp.route.delivery;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.endpoint.SessionMemory;
 import org.trestle.xmpp.policy.LocalDomains;
@@ -16,4 +17,5 @@ public record RouterDependencies(
         SessionLimits limits,
         PeerPriorities priorities,
         SessionMemory memory,
+        Timers timers,
         MeterRegistry registry) {}

@@ -108,7 +108,9 @@ public final class StanzaDispatcher {
 
     /** Delivers to a local endpoint on its event loop. Returns false if that loop has shut down. */
     public boolean deliverLocally(Endpoint endpoint, RecipientMode recipient, Envelope envelope) {
-        if (endpoint.loop().inEventLoop()) {
+        boolean onLoop = endpoint.loop().inEventLoop();
+        // An archived message that is still queued for the endpoint may be an earlier one of the same sender.
+        if (onLoop && !endpoint.congestion().hasQueuedDeliveries()) {
             deliver(endpoint, recipient, envelope);
             return true;
         }
@@ -131,9 +133,15 @@ public final class StanzaDispatcher {
         if (paused != null) {
             paused.pauseReading(holder);
         }
+        if (onLoop) {
+            endpoint.congestion().beginQueuedDelivery();
+        }
         try {
             endpoint.loop().execute(() -> {
                 endpoint.congestion().unreserve(stanza);
+                if (onLoop) {
+                    endpoint.congestion().endQueuedDelivery();
+                }
                 if (paused != null) {
                     paused.resumeReading(holder);
                 }

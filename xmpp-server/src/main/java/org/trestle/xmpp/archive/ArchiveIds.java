@@ -1,0 +1,47 @@
+package org.trestle.xmpp.archive;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
+import java.util.Base64;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Payload;
+import org.trestle.xmpp.xml.XmlWriter;
+
+/**
+ * The IDs of archived messages (XEP-0359). The store normally derives an ID from the message's place in the log. An ID
+ * that a table row of the same command must contain is needed before the commit, and is generated here.
+ */
+public final class ArchiveIds {
+    private static final int TIME_BYTES = 6;
+    private static final int RANDOM_BYTES = 12;
+    private static final SecureRandom RANDOM = new SecureRandom();
+
+    private ArchiveIds() {}
+
+    /** Returns an unpredictable ID. It starts with the time, so that new IDs are neighbors in the store's index. */
+    public static String generate(long epochMillis) {
+        byte[] random = new byte[RANDOM_BYTES];
+        RANDOM.nextBytes(random);
+        ByteBuffer id = ByteBuffer.allocate(TIME_BYTES + RANDOM_BYTES)
+                .putShort((short) (epochMillis >>> Integer.SIZE))
+                .putInt((int) epochMillis)
+                .put(random);
+        return Base64.getUrlEncoder().encodeToString(id.array());
+    }
+
+    /** Returns the message with its ID in the archive of {@code owner}. */
+    public static Message stamped(Message message, BareJid owner, String id) {
+        byte[] before = message.payload();
+        // A bare JID contains no character that must be escaped in an attribute.
+        byte[] element = ("<stanza-id xmlns='urn:xmpp:sid:0'" + XmlWriter.attribute("id", id) + " by='" + owner + "'/>")
+                .getBytes(StandardCharsets.UTF_8);
+        byte[] content = ByteBuffer.allocate(before.length + element.length)
+                .put(before)
+                .put(element)
+                .array();
+        return new Message(
+                message.type(), message.to(), message.from(), message.id(), message.lang(), Payload.of(content));
+    }
+}

@@ -1,0 +1,21 @@
+package org.trestle.xmpp.endpoint.order;
+
+import java.util.concurrent.CompletionStage;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.Message;
+
+/**
+ * The router's view of the two paths that a stanza can take: an archived message is delivered from the replicated log,
+ * and any other stanza directly. The methods are called on the sender's event loop.
+ */
+public interface DeliveryPaths {
+    /** Returns whether the recipient would get this message from the log if it were routed now. */
+    boolean usesLog(Message message, Jid from, Priority sender);
+
+    /** Completes when all reachable nodes have queued the deliveries of the entries that this node has applied. */
+    CompletionStage<?> awaitLogDeliveries();
+
+    /** Runs {@code task} when the other nodes have received the stanzas that the calling event loop has sent. */
+    void afterDirectDeliveries(Runnable task);
+}

@@ -1,0 +1,33 @@
+package org.trestle.xmpp.feature;
+
+import java.time.Instant;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiPredicate;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.stanza.Message;
+
+/**
+ * Keeps offline copies of archived messages, for clients that do not read the archive. A copy for which there is no
+ * room is omitted without an error, because the archive has the message. Each message carries its archive ID as a
+ * stanza ID. Thread-safe.
+ */
+public interface OfflineCopyStore {
+    /**
+     * Adds a copy to the change that archives the message.
+     *
+     * @return the task to run when the commit has succeeded or failed, or null if no copy was added
+     */
+    @Nullable
+    Runnable addTo(Change.Builder change, BareJid account, Message message);
+
+    /** Commits a copy of a message that is already in the archive. */
+    CompletionStage<?> add(BareJid account, Message message);
+
+    /**
+     * Deletes the copies that match by their archive ID and the time at which they were stored. A session that sends
+     * its initial presence to this node afterwards does not get them.
+     */
+    void discard(BareJid account, BiPredicate<String, Instant> filter);
+}

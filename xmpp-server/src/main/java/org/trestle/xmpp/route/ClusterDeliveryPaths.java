@@ -1,0 +1,27 @@
+package org.trestle.xmpp.route;
+
+import java.util.concurrent.CompletionStage;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.xmpp.endpoint.order.DeliveryPaths;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.Message;
+
+/** The delivery paths of a cluster: its Raft log and its node bus. */
+record ClusterDeliveryPaths(Cluster cluster, RouteHooks hooks) implements DeliveryPaths {
+    @Override
+    public boolean usesLog(Message message, Jid from, Priority sender) {
+        MessageArchiver archiver = hooks.archiver();
+        return archiver != null && archiver.isArchivedByRecipient(message, from, sender);
+    }
+
+    @Override
+    public CompletionStage<?> awaitLogDeliveries() {
+        return cluster.tables().awaitAppliedEverywhere();
+    }
+
+    @Override
+    public void afterDirectDeliveries(Runnable task) {
+        cluster.bus().onAcknowledged(task);
+    }
+}

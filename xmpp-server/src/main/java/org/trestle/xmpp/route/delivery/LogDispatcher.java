@@ -1,0 +1,149 @@
+package org.trestle.xmpp.route.delivery;
+
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.duplicate.LogPosition;
+import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.route.bus.BusLink;
+import org.trestle.xmpp.route.bus.RemoteSource;
+import org.trestle.xmpp.route.bus.RouteMeters;
+import org.trestle.xmpp.route.bus.RouteOutcome;
+import org.trestle.xmpp.route.bus.StanzaDropReason;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.FailoverRouting;
+import org.trestle.xmpp.session.SessionLifecycle;
+import org.trestle.xmpp.stanza.Message;
+
+/**
+ * Passes archived messages from the thread that applies the log to this node's sessions, and to the replicas for which
+ * this node is the standby. As on the direct path, a slow recipient pauses the sender, and a message for which the
+ * recipient has no room is bounced.
+ */
+public final class LogDispatcher implements AutoCloseable {
+    private final Cluster cluster;
+    private final Endpoints endpoints;
+    private final Timers timers;
+    private final BusLink link;
+    private final StanzaBouncer bounces;
+    private final FailoverRouting failover;
+    private final RouteMeters meters;
+    private final Consumer<ClientSession> beforeDelivery;
+    private final UnappliedMessages unapplied;
+
+    /** @param beforeDelivery runs on a session's event loop before it gets a message, to send older offline messages */
+    public LogDispatcher(
+            RouterDependencies dependencies,
+            BusLink link,
+            StanzaBouncer bounces,
+            FailoverRouting failover,
+            RouteMeters meters,
+            Consumer<ClientSession> beforeDelivery) {
+        this.cluster = dependencies.cluster();
+        this.endpoints = dependencies.endpoints();
+        this.timers = dependencies.timers();
+        this.link = link;
+        this.bounces = bounces;
+        this.failover = failover;
+        this.meters = meters;
+        this.beforeDelivery = beforeDelivery;
+        this.unapplied = new UnappliedMessages(cluster, timers, failover);
+    }
+
+    /** Returns whether the session is on this node, or this node is its standby. */
+    public boolean isServedHere(Binding session) {
+        return session.node().equals(cluster.self())
+                || endpoints.get(session.session()) != null
+                || endpoints.replicas().hasReplica(session.session());
+    }
+
+    /**
+     * Delivers a message to a session if it {@linkplain #isServedHere is served here}.
+     *
+     * @param copy whether other sessions get the message too, so that it is not rerouted if this one ends
+     */
+    public void deliver(Binding to, Message message, long index, Priority sender, boolean copy) {
+        if (endpoints.get(to.session()) instanceof ClientSession session) {
+            enqueue(session, message, index, sender, copy);
+        } else if (endpoints.replicas().hasReplica(to.session())) {
+            endpoints.replicas().appendFromLog(to.session(), message, index, 0, copy);
+        } else if (!to.waiting() && to.node().equals(cluster.self()) && cluster.serving()) {
+            // The session has ended, and the removal of its directory entry is in flight. A node that is not serving
+            // may be replaying old entries instead.
+            cluster.bus().loop().execute(() -> reroute(to.session(), message, index, copy));
+        }
+    }
+
+    /** Keeps a message that this node has submitted, in case the recipient's node fails before it applies the entry. */
+    public void retainUntilApplied(Binding to, Message message, long index) {
+        if (to.waiting() || !to.node().equals(cluster.self())) {
+            unapplied.add(to, message, index);
+        }
+    }
+
+    private void enqueue(ClientSession session, Message message, long index, Priority sender, boolean copy) {
+        if (!session.congestion().reserve(message, sender)) {
+            session.runLater(() -> bounces.bounce(message, StanzaBouncer.QUEUE_FULL));
+            return;
+        }
+        StanzaSource source = sourceOf(message, sender);
+        session.congestion().beginQueuedDelivery();
+        endpoints.inLogOrder(session, () -> {
+            session.congestion().unreserve(message);
+            session.congestion().endQueuedDelivery();
+            write(session, message, index, source, sender, copy);
+        });
+    }
+
+    private void write(
+            ClientSession session,
+            Message message,
+            long index,
+            @Nullable StanzaSource source,
+            Priority sender,
+            boolean copy) {
+        beforeDelivery.accept(session);
+        Endpoint.Delivery result = session.deliverFromLog(message, new LogPosition(index, 0), source, copy, sender);
+        if (result == Endpoint.Delivery.ACCEPTED) {
+            meters.count(RouteOutcome.DELIVERED);
+        } else if (result != Endpoint.Delivery.CLOSED) {
+            bounces.bounce(message, StanzaBouncer.QUEUE_FULL);
+        } else if (session.lifecycle().ownership() != SessionLifecycle.Ownership.MOVED) {
+            // A session that has moved gets the message from its replica.
+            reroute(session.id(), message, index, copy);
+        }
+    }
+
+    private void reroute(String session, Message message, long index, boolean copy) {
+        if (copy) {
+            meters.dropped(StanzaDropReason.COPY);
+        } else {
+            failover.rerouteUnacknowledged(message, false, timers.now(), index, session);
+        }
+    }
+
+    /** Returns the session to pause if the recipient is slow, or null if the sender is not a session. */
+    private @Nullable StanzaSource sourceOf(Message message, Priority priority) {
+        if (!(message.from() instanceof FullJid from)) {
+            return null;
+        }
+        Binding sender = cluster.directory().binding(from.bareJid().toString(), from.resource());
+        if (sender == null) {
+            return null;
+        }
+        return sender.node().equals(cluster.self())
+                ? endpoints.get(sender.session())
+                : new RemoteSource(link, sender.node(), from, "", priority, null);
+    }
+
+    @Override
+    public void close() {
+        unapplied.close();
+    }
+}

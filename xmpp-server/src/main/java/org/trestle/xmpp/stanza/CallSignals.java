@@ -1,0 +1,25 @@
+package org.trestle.xmpp.stanza;
+
+import java.util.List;
+
+/** Recognizes the messages with which clients propose, answer and end calls (XEP-0353). */
+public final class CallSignals {
+    /** The namespace without its version. */
+    private static final String NAMESPACE_PREFIX = "urn:xmpp:jingle-message:";
+
+    private static final ElementFilter CANDIDATES = new ElementFilter(
+            List.of("propose", "retract", "ringing", "accept", "proceed", "reject", "finish"),
+            element -> isNamespace(element.namespace()));
+
+    private CallSignals() {}
+
+    public static boolean isNamespace(String namespace) {
+        return namespace.startsWith(NAMESPACE_PREFIX);
+    }
+
+    /** Returns whether the message has a call element as a child. Other messages are rarely parsed. */
+    public static boolean isIn(Message message) {
+        return CANDIDATES.isIn(message.content())
+                && message.children().stream().anyMatch(child -> isNamespace(child.namespace()));
+    }
+}
