@@ -27,7 +27,7 @@ function xmppJs(service, username, password) {
     logIn: () =>
       new Promise((resolve, reject) => {
         entity.on("error", reject);
-        sm.on("resumed", () => resolve(`resumed ${username}@${DOMAIN}/page`));
+        sm.on("resumed", () => resolve(`resumed ${entity.jid}`));
         entity.on("online", (address) => entity.send(xml("presence")).then(() => resolve(`new ${address}`), reject));
         entity.start();
       }),

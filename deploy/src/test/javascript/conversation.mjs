@@ -40,8 +40,9 @@ function inbox(entity) {
     });
 }
 
-async function start(resource) {
-  const entity = client({ service: `xmpp://${host}:${port}`, domain, resource, username: user, password });
+async function start(resource, credentials = { username: user, password }) {
+  const userAgent = xml("user-agent", { id: `test-${resource}` });
+  const entity = client({ service: `xmpp://${host}:${port}`, domain, resource, credentials, userAgent });
   entity.reconnect.delay = 100;
   entity.on("error", (error) => {
     if (error.code !== "ECONNRESET") console.log(`(${resource}: ${error})`);
@@ -100,7 +101,14 @@ await a.entity.send(say(peer, "back again"));
 await a.first(text("you said: back again"));
 done("resumption");
 
+// The phone has stored the FAST token of its first login, and a new client object logs in with nothing else.
+const token = await b.entity.fast.fetch();
 await b.entity.stop();
+const c = await start("phone", { username: user, password: "not the password", token });
+if (`${c.address}` !== `${b.address}`) fail(`the resource changed from ${b.address} to ${c.address}`);
+done("token");
+
+await c.entity.stop();
 await a.entity.stop();
 done("end");
 process.exit(0);

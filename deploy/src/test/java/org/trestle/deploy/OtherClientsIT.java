@@ -111,7 +111,7 @@ final class OtherClientsIT {
                     .directory(SCRIPTS.toFile());
             List<String> output = run(builder, "carol's password");
             assertEquals(
-                    List.of("login", "roster", "subscription", "message", "carbon", "resumption", "end"),
+                    List.of("login", "roster", "subscription", "message", "carbon", "resumption", "token", "end"),
                     steps(output),
                     output.toString());
         }

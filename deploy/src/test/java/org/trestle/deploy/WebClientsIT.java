@@ -1,6 +1,7 @@
 package org.trestle.deploy;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import java.io.IOException;
@@ -110,10 +111,13 @@ final class WebClientsIT {
     })
     void logInTalkAndResume(String client, String scheme, String path) throws Exception {
         String service = scheme + "://" + node.address() + ":" + node.sharedPort() + "/" + path;
-        String alice = "alice@" + TestCluster.DOMAIN + "/page";
+
         try (TestClient bob = TestClient.login(node, "bob", PASSWORD, "desk")) {
             browser.open(pages.address("clients.html"));
-            assertEquals("new " + alice, callPage("logIn", client, service, "alice", PASSWORD));
+            String login = callPage("logIn", client, service, "alice", PASSWORD);
+            // With Bind 2, the requested resource is only the prefix of the one that the server assigns.
+            assertTrue(login.matches("new alice@" + TestCluster.DOMAIN + "/page(/[0-9a-f]+)?"), login);
+            String alice = login.substring("new ".length());
             assertEquals("sent", callPage("send", bob.jid(), "<b>Grüße</b>"));
             bob.awaitBody("<b>Grüße</b>");
             bob.message(alice, "and to you");

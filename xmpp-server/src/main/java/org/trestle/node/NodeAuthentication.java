@@ -66,7 +66,7 @@ final class NodeAuthentication {
                 LoginMechanisms.mechanisms(
                         options.xmpp().clients(),
                         authorities,
-                        new AccountMechanisms.Keys(passwords, derivation, clusterKey),
+                        new AccountMechanisms.Keys(passwords, derivation, clusterKey, accounts.tokens()),
                         settings::anonymous,
                         runtime.metrics),
                 timers::now,

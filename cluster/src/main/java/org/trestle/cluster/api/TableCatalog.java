@@ -44,6 +44,7 @@ public final class TableCatalog {
             Map.entry(".deleted-names", DURABLE_STATE),
             Map.entry("of-account.other-form", CONFIGURATION),
             Map.entry("of-account.standing", CONFIGURATION),
+            Map.entry("of-account.fast-tokens", LIVE_STATE),
             Map.entry("of-account.rosters", CONFIGURATION),
             Map.entry("of-account.blocking", CONFIGURATION),
             Map.entry("of-account.push", DURABLE_STATE),

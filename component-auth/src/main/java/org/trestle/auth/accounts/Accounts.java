@@ -6,6 +6,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import java.util.function.Predicate;
+import org.trestle.auth.fast.FastTokenStore;
 import org.trestle.cluster.api.Subscription;
 
 /**
@@ -80,6 +81,9 @@ public interface Accounts {
      * @param shouldContinue called after every batch on an import thread; the import stops if it returns false
      */
     CompletionStage<ImportReport> importAll(byte[] file, boolean passwords, Predicate<ImportReport> shouldContinue);
+
+    /** Returns the accounts' FAST tokens. Changing the password or disabling an account revokes its tokens. */
+    FastTokenStore tokens();
 
     /** Returns the operations for migrations. {@code featureLevel} supplies the cluster's current feature level. */
     AccountTransfer transfer(IntSupplier featureLevel);

@@ -2,8 +2,10 @@ package org.trestle.auth.accounts;
 
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.scram.Credentials;
+import org.trestle.auth.scram.PasswordVerdict;
 import org.trestle.auth.scram.ScramHash;
 import org.trestle.auth.scram.ScramKeys;
 
@@ -37,5 +39,10 @@ public record PasswordStore(Credentials users, Credentials operators) implements
     @Override
     public List<String> passwordVersions(String account) {
         return of(account).passwordVersions(account);
+    }
+
+    @Override
+    public @Nullable CompletionStage<PasswordVerdict> verifyExternally(String account, String password) {
+        return of(account).verifyExternally(account, password);
     }
 }

@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.ErrorCategory;
+import org.trestle.auth.fast.FastTokenStore;
 import org.trestle.auth.prep.Prepared;
 import org.trestle.auth.scram.Credentials;
 import org.trestle.auth.scram.KeyDerivation;
@@ -44,6 +45,7 @@ public final class TableAccounts implements Accounts, Credentials {
     private final ServedDomains domains;
     private final DeletedNames deletedNames;
     private final MissingKeyIndex missingKeys;
+    private final FastTokenStore tokens;
 
     public TableAccounts(Tables tables, KeyDerivation derivation) {
         this(tables, derivation, InstantSource.system());
@@ -73,6 +75,7 @@ public final class TableAccounts implements Accounts, Credentials {
         this.derivation = derivation;
         this.accountData = new AccountData(tables);
         this.missingKeys = new MissingKeyIndex(tables);
+        this.tokens = new FastTokenStore(tables, this, this::isTemporary, clock);
     }
 
     @Override
@@ -141,7 +144,11 @@ public final class TableAccounts implements Accounts, Credentials {
     public CompletionStage<Void> passwd(String jid, String password) {
         return withRow(jid, row -> {
             boolean admin = AccountRow.decode(row).admin();
-            return keys(derivation, password).thenCompose(keys -> replace(row, new AccountRow(admin, keys)));
+            return keys(derivation, password)
+                    .thenCompose(keys -> replace(
+                            row,
+                            new AccountRow(admin, keys),
+                            FastTokenStore.revokeAll(Change.of(), tables, row.key())));
         });
     }
 
@@ -171,11 +178,8 @@ public final class TableAccounts implements Accounts, Credentials {
         AccountStatus changed = change.apply(AccountStatus.decode(accountStatus));
         long expected = accountStatus == null ? Change.ABSENT : accountStatus.version();
         if (!changed.equals(AccountStatus.DEFAULT)) {
-            return written(
-                    key,
-                    Change.of()
-                            .put(AccountStatus.TABLE, key, changed.encode(), expected)
-                            .build());
+            Change.Builder write = Change.of().put(AccountStatus.TABLE, key, changed.encode(), expected);
+            return written(key, (changed.disabled() ? FastTokenStore.revokeAll(write, tables, key) : write).build());
         }
         return accountStatus == null
                 ? CompletableFuture.completedFuture(null)
@@ -291,6 +295,11 @@ public final class TableAccounts implements Accounts, Credentials {
     }
 
     @Override
+    public FastTokenStore tokens() {
+        return tokens;
+    }
+
+    @Override
     public AccountTransfer transfer(IntSupplier featureLevel) {
         return new AccountTransfer(tables, deletedNames, derivation, domains, featureLevel);
     }
@@ -332,7 +341,11 @@ public final class TableAccounts implements Accounts, Credentials {
     }
 
     private CompletionStage<Void> replace(Row row, AccountRow account) {
-        Change.Builder change = Change.of().put(TABLE, row.key(), account.encode(), row.version());
+        return replace(row, account, Change.of());
+    }
+
+    private CompletionStage<Void> replace(Row row, AccountRow account, Change.Builder change) {
+        change.put(TABLE, row.key(), account.encode(), row.version());
         return written(
                 row.key(),
                 AlternatePasswordKeys.write(change, row.key(), account.keys(), tables)

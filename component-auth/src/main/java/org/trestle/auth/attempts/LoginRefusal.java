@@ -30,6 +30,17 @@ public enum LoginRefusal {
     /** The token in the client's URL is invalid. The peer and the operator get the same description of the problem. */
     TOKEN("not-allowed", "", "the token was refused"),
 
+    /** The FAST token is unknown, revoked or wrong. The client then logs in with its password (XEP-0484 4.1). */
+    FAST_TOKEN(
+            "not-authorized",
+            "the token is not valid; log in with the password",
+            "the FAST token is unknown, revoked or wrong"),
+    FAST_TOKEN_EXPIRED(
+            "credentials-expired", "the token has expired; log in with the password", "the FAST token has expired"),
+    DIRECTORY_UNAVAILABLE(
+            "temporary-auth-failure",
+            "the password cannot be checked at the moment; try again later",
+            "the LDAP directory is unavailable (\"xmpp ldap status\")"),
     /** The client tried to log in before STARTTLS, when no mechanism is offered yet. */
     TLS_REQUIRED("encryption-required", "start TLS first", "the client does not start TLS first"),
 
@@ -93,6 +104,6 @@ public enum LoginRefusal {
 
     /** Returns whether this may be a password guess, which counts against the address and the account. */
     public boolean isGuess() {
-        return this == WRONG_PASSWORD || this == NO_ACCOUNT;
+        return this == WRONG_PASSWORD || this == NO_ACCOUNT || this == FAST_TOKEN;
     }
 }

@@ -9,6 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.attempts.AnonymousLoginLimiter;
 import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.cert.ClientCertificates;
+import org.trestle.auth.fast.FastTokenStore;
 import org.trestle.auth.keys.ClusterKey;
 import org.trestle.auth.scram.Credentials;
 import org.trestle.auth.scram.Decoys;
@@ -35,10 +36,21 @@ public final class AccountMechanisms implements SaslMechanisms {
      * @param credentials the accounts' keys
      * @param derivation derives keys from passwords
      * @param clusterKey derives decoy keys for nonexistent accounts, identically on every node
+     * @param tokens the FAST tokens, or null if FAST is not offered
      */
-    public record Keys(Credentials credentials, KeyDerivation derivation, ClusterKey clusterKey) {}
+    public record Keys(
+            Credentials credentials,
+            KeyDerivation derivation,
+            ClusterKey clusterKey,
+            @Nullable FastTokenStore tokens) {
+        /** Creates the dependencies without FAST. */
+        public Keys(Credentials credentials, KeyDerivation derivation, ClusterKey clusterKey) {
+            this(credentials, derivation, clusterKey, null);
+        }
+    }
 
     private final Credentials credentials;
+    private final @Nullable FastTokenStore tokens;
     private final Decoys decoys;
     private final PasswordCheck passwords;
     private final ClientCertificates certificates;
@@ -73,6 +85,7 @@ public final class AccountMechanisms implements SaslMechanisms {
             SecureRandom random,
             Anonymous anonymous) {
         this.credentials = keys.credentials();
+        this.tokens = keys.tokens();
         this.decoys = new Decoys(keys.clusterKey(), KeyDerivation.ITERATIONS);
         this.passwords = new PasswordCheck(credentials, decoys, keys.derivation());
         this.certificates = certificates;
@@ -138,6 +151,16 @@ public final class AccountMechanisms implements SaslMechanisms {
             }
         }
         return null;
+    }
+
+    @Override
+    public List<String> fastMechanisms(SaslOffer offer) {
+        return tokens == null ? List.of() : FastLogin.mechanisms(offer.channel());
+    }
+
+    @Override
+    public @Nullable FastLogin fast(SaslOffer offer, FastLogin.Parameters parameters) {
+        return tokens == null ? null : new FastLogin(tokens, attempts, offer, parameters);
     }
 
     private String nonce() {

@@ -1,6 +1,5 @@
 package org.trestle.auth.sasl;
 
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.slf4j.Logger;
@@ -9,6 +8,7 @@ import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.attempts.LoginRefusal;
 import org.trestle.auth.prep.Prepared;
 import org.trestle.auth.scram.PasswordCheck;
+import org.trestle.auth.scram.PasswordVerdict;
 
 /** PLAIN (RFC 4616). The password goes through the same derivation whether the account exists or not. */
 final class PlainExchange implements SaslExchange {
@@ -57,18 +57,22 @@ final class PlainExchange implements SaslExchange {
             return CompletableFuture.completedFuture(SaslStep.Failure.of(LoginRefusal.TOO_MANY_FAILURES, jid));
         }
         return check.check(jid, password)
-                .thenApply(refusal -> outcome(username, refusal))
+                .thenApply(verdict -> outcome(username, verdict))
                 .exceptionally(failure -> busy(jid, failure));
     }
 
-    private SaslStep outcome(String username, Optional<LoginRefusal> refusal) {
-        if (refusal.filter(LoginRefusal::isGuess).isPresent()) {
+    private SaslStep outcome(String username, PasswordVerdict verdict) {
+        LoginRefusal refusal = verdict.refusal();
+        if (refusal == LoginRefusal.DIRECTORY_UNAVAILABLE) {
+            attempt.cancelled();
+        } else if (refusal != null && refusal.isGuess()) {
             attempt.failed();
         } else {
             attempt.succeeded();
         }
-        return refusal.<SaslStep>map(cause -> SaslStep.Failure.of(cause, account(username)))
-                .orElseGet(() -> new SaslStep.Success(new byte[0], username));
+        return refusal == null
+                ? SaslStep.Success.byPassword(new byte[0], username, verdict.passwordVersion())
+                : SaslStep.Failure.of(refusal, account(username));
     }
 
     private String account(String username) {

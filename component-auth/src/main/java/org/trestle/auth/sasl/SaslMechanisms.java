@@ -1,5 +1,6 @@
 package org.trestle.auth.sasl;
 
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** The SASL mechanisms of this server (RFC 6120 section 6.3). Thread-safe. */
@@ -30,4 +31,14 @@ public interface SaslMechanisms {
      */
     @Nullable
     SaslExchange start(String mechanism, SaslOffer offer);
+
+    /** Returns the FAST mechanisms (XEP-0484) that accompany an offer. */
+    default List<String> fastMechanisms(SaslOffer offer) {
+        return List.of();
+    }
+
+    /** Begins the FAST part of a SASL2 login. Returns null if FAST is not supported. */
+    default @Nullable FastLogin fast(SaslOffer offer, FastLogin.Parameters parameters) {
+        return null;
+    }
 }

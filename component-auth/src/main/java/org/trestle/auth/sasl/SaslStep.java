@@ -17,8 +17,20 @@ public sealed interface SaslStep {
      * @param username the account's normalised local part
      * @param until when the credential expires, or null if it does not
      * @param byToken whether the token in its URL authenticated it
+     * @param passwordVersion identifies the password from which the client's credential derives, or is empty if there is
+     *     none; a FAST token is valid only as long as that password
      */
-    record Success(byte[] data, String username, @Nullable Instant until, boolean byToken) implements SaslStep {
+    record Success(byte[] data, String username, @Nullable Instant until, boolean byToken, String passwordVersion)
+            implements SaslStep {
+        /** Creates a success with a credential that does not derive from a password. */
+        public Success(byte[] data, String username, @Nullable Instant until, boolean byToken) {
+            this(data, username, until, byToken, "");
+        }
+
+        /** Creates a success with a password or a FAST token. */
+        public static Success byPassword(byte[] data, String username, String passwordVersion) {
+            return new Success(data, username, null, false, passwordVersion);
+        }
 
         /** Creates a success without a token. */
         public Success(byte[] data, String username, @Nullable Instant until) {

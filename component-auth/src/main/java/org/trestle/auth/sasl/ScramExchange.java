@@ -73,7 +73,7 @@ final class ScramExchange implements SaslExchange {
             return new SaslStep.Challenge(first.message());
         }
         if (reply instanceof ScramReply.Proven proven) {
-            return new SaslStep.Success(proven.message(), proven.username());
+            return SaslStep.Success.byPassword(proven.message(), proven.username(), server.passwordVersion());
         }
         ScramReply.Refused refused = (ScramReply.Refused) reply;
         return new SaslStep.Failure(refused.cause(), refused.text(), jid.isEmpty() ? null : jid);

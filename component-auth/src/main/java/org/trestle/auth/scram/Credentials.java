@@ -3,6 +3,7 @@ package org.trestle.auth.scram;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.attempts.LoginRefusal;
 
@@ -70,6 +71,14 @@ public interface Credentials {
         return keys == null
                 ? List.of()
                 : keys.all().stream().map(ScramKey::version).toList();
+    }
+
+    /**
+     * Checks a password with an external account source, such as a directory. Returns null if the account has no such
+     * source. The stage fails if the source cannot be asked.
+     */
+    default @Nullable CompletionStage<PasswordVerdict> verifyExternally(String jid, String password) {
+        return null;
     }
 
     /**

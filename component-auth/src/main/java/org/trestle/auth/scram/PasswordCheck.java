@@ -1,6 +1,5 @@
 package org.trestle.auth.scram;
 
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.trestle.auth.attempts.LoginRefusal;
@@ -19,13 +18,17 @@ public final class PasswordCheck {
     }
 
     /**
-     * Returns the reason for refusing this login, or empty if it succeeds. Takes equally long for a nonexistent
+     * Checks a password. Takes equally long for a nonexistent
      * account. Fails if the queue is full or the account's row is unreadable.
      *
      * @param jid a normalised bare JID
      * @param password the prepared password
      */
-    public CompletionStage<Optional<LoginRefusal>> check(String jid, String password) {
+    public CompletionStage<PasswordVerdict> check(String jid, String password) {
+        CompletionStage<PasswordVerdict> external = credentials.verifyExternally(jid, password);
+        if (external != null) {
+            return external;
+        }
         ScramKeys keys;
         Credentials.BlockedAccount closed;
         try {
@@ -38,18 +41,18 @@ public final class PasswordCheck {
             LoginRefusal bar = closed.reason().refusal();
             return derivation
                     .matches(closed.keys(), password)
-                    .thenApply(fits -> Optional.of(fits ? bar : LoginRefusal.WRONG_PASSWORD));
+                    .thenApply(fits -> PasswordVerdict.refused(fits ? bar : LoginRefusal.WRONG_PASSWORD));
         }
         // The decoy is always computed, so that timing does not reveal whether the account exists.
         ScramKeys decoy = decoys.keys(jid);
         return derivation.matches(keys == null ? decoy : keys, password).thenApply(fits -> {
             if (!fits || keys == null) {
-                return Optional.of(keys == null ? LoginRefusal.NO_ACCOUNT : LoginRefusal.WRONG_PASSWORD);
+                return PasswordVerdict.refused(keys == null ? LoginRefusal.NO_ACCOUNT : LoginRefusal.WRONG_PASSWORD);
             }
             if (KeyDerivation.lacksKeys(keys, password)) {
                 credentials.addMissingKeys(jid, password);
             }
-            return Optional.empty();
+            return PasswordVerdict.accepted(keys.all().get(0).version());
         });
     }
 }

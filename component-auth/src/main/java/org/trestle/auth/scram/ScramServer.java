@@ -113,6 +113,11 @@ public final class ScramServer {
         return new Proven(verifier.getBytes(StandardCharsets.US_ASCII), username);
     }
 
+    /** Returns the version of the key against which this exchange checks the proof; see {@link Credentials#passwordVersions}. */
+    public String passwordVersion() {
+        return key == null ? "" : key.version();
+    }
+
     private ScramReply answer(ClientFirst parsed, String jid) {
         // The decoy is always computed, so that timing does not reveal whether the account exists.
         ScramKey decoy = decoys.key(parameters.hash(), jid);

@@ -12,6 +12,7 @@ import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.users.UserAccessCommands;
 import org.trestle.node.users.UserSearchCommands;
+import org.trestle.node.users.UserTokenCommands;
 
 /** Groups the commands for accounts, contacts, administrators, anonymous login, registration and rooms. */
 public final class AccountsCapability implements Capability {
@@ -40,6 +41,7 @@ public final class AccountsCapability implements Capability {
         List<ConsoleCommand<?>> verbs = new ArrayList<>(new UserCommands(cluster, accounts, settings).verbs());
         verbs.addAll(new UserSearchCommands(cluster, accounts).commands());
         verbs.addAll(new UserAccessCommands(cluster, accounts).commands());
+        verbs.addAll(new UserTokenCommands(cluster, accounts).commands());
         verbs.addAll(new RosterImportCommands(cluster, accounts).verbs());
         verbs.addAll(new AdminCommands(cluster, accounts).verbs());
         verbs.addAll(new OperatorCommands(cluster, operators, accounts, settings).verbs());
@@ -55,6 +57,7 @@ public final class AccountsCapability implements Capability {
         List<CommandDefinition<?, ?>> definitions = new ArrayList<>(UserCommands.definitions());
         definitions.addAll(UserSearchCommands.definitions());
         definitions.addAll(UserAccessCommands.definitions());
+        definitions.addAll(UserTokenCommands.definitions());
         definitions.addAll(RosterImportCommands.definitions());
         definitions.addAll(AdminCommands.definitions());
         definitions.addAll(OperatorCommands.definitions());

@@ -13,6 +13,7 @@ import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.route.DomainService;
 import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.InlineBindHandler;
 import org.trestle.xmpp.session.PresenceRules;
 import org.trestle.xmpp.session.SessionWakeup;
 import org.trestle.xmpp.session.StreamFeatures;
@@ -85,6 +86,13 @@ public interface FeatureContext {
 
     /** Registers stanzas to send to each client before its resource binding result. Runs on the client's event loop. */
     void beforeBindResult(Function<FullJid, List<Stanza>> stanzas);
+
+    /**
+     * Registers a handler for Bind 2 requests (XEP-0386).
+     *
+     * @param namespace the namespace to advertise as an inline feature, or null if clients do not request the feature
+     */
+    void inlineBind(@Nullable String namespace, InlineBindHandler handler);
 
     /** Closes the subscription when the server stops, after its streams have ended. */
     void untilClosed(Subscription subscription);

@@ -23,6 +23,7 @@ import org.trestle.xmpp.route.DomainService;
 import org.trestle.xmpp.route.LocalServices;
 import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.InlineBindHandler;
 import org.trestle.xmpp.session.PresenceRules;
 import org.trestle.xmpp.session.SessionWakeup;
 import org.trestle.xmpp.session.StreamFeatures;
@@ -173,6 +174,21 @@ public final class FeatureHost implements LocalServices, StreamFeatures, Feature
     @Override
     public void advertise(Stage stage, Supplier<@Nullable Element> feature) {
         offers.advertise(stage, feature);
+    }
+
+    @Override
+    public void inlineBind(@Nullable String namespace, InlineBindHandler handler) {
+        offers.inlineBind(namespace, handler);
+    }
+
+    @Override
+    public List<String> inlineBindFeatures() {
+        return offers.inlineBindFeatures();
+    }
+
+    @Override
+    public List<InlineBindHandler> inlineBindHandlers() {
+        return offers.inlineBindHandlers();
     }
 
     @Override

@@ -14,6 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.feature.FeatureContext.Stage;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.session.InlineBindHandler;
 import org.trestle.xmpp.session.StreamFeatures;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Payload;
@@ -28,6 +29,8 @@ final class StreamContributions implements StreamFeatures {
     private final Map<String, PreAuthIqHandler> preAuthHandlers = new HashMap<>();
     private final Map<Stage, List<Supplier<@Nullable Element>>> advertised = new EnumMap<>(Stage.class);
     private final List<Function<FullJid, List<Stanza>>> welcomes = new ArrayList<>();
+    private final List<String> inlineFeatures = new ArrayList<>();
+    private final List<InlineBindHandler> inlineHandlers = new ArrayList<>();
     private Predicate<BareJid> needed = account -> false;
     private Predicate<BareJid> soonMissed = account -> false;
 
@@ -50,6 +53,23 @@ final class StreamContributions implements StreamFeatures {
     @Override
     public List<Stanza> beforeBindResult(FullJid jid) {
         return welcomes.stream().flatMap(each -> each.apply(jid).stream()).toList();
+    }
+
+    void inlineBind(@Nullable String namespace, InlineBindHandler handler) {
+        if (namespace != null) {
+            inlineFeatures.add(namespace);
+        }
+        inlineHandlers.add(handler);
+    }
+
+    @Override
+    public List<String> inlineBindFeatures() {
+        return inlineFeatures;
+    }
+
+    @Override
+    public List<InlineBindHandler> inlineBindHandlers() {
+        return inlineHandlers;
     }
 
     void missesSoon(Predicate<BareJid> accounts) {

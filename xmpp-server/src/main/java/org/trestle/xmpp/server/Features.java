@@ -114,7 +114,11 @@ public final class Features {
                 new FeatureInfo("XEP-0175", "Best Practices for Use of SASL ANONYMOUS", "1.2"),
                 new FeatureInfo("XEP-0198", "Stream Management", "1.6.3"),
                 new FeatureInfo("XEP-0368", "SRV records for XMPP over TLS", "1.1.0"),
+                new FeatureInfo("XEP-0386", "Bind 2", "1.1.0"),
+                new FeatureInfo("XEP-0388", "Extensible SASL Profile", "1.0.4"),
                 new FeatureInfo("XEP-0440", "SASL Channel-Binding Type Capability", "1.0.0"),
-                new FeatureInfo("XEP-0474", "SASL SCRAM Downgrade Protection", "0.5.0"));
+                new FeatureInfo("XEP-0474", "SASL SCRAM Downgrade Protection", "0.5.0"),
+                new FeatureInfo("XEP-0478", "Stream Limits Advertisement", "0.2.0"),
+                new FeatureInfo("XEP-0484", "Fast Authentication Streamlining Tokens", "0.2.0"));
     }
 }

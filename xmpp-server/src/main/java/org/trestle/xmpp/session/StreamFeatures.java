@@ -29,6 +29,12 @@ public interface StreamFeatures {
      */
     boolean needsShortResumption(BareJid account);
 
+    /** Returns the namespaces of the features that a Bind 2 request can enable (XEP-0386 3.1). */
+    List<String> inlineBindFeatures();
+
+    /** Returns the handlers for Bind 2 requests, in the order in which they run. */
+    List<InlineBindHandler> inlineBindHandlers();
+
     /** Returns the stanzas to send to a new session before its resource binding result. */
     List<Stanza> beforeBindResult(FullJid newcomer);
 

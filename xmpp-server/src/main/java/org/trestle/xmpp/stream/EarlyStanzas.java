@@ -1,6 +1,7 @@
 package org.trestle.xmpp.stream;
 
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.stanza.Stanza;
@@ -54,6 +55,12 @@ final class EarlyStanzas {
             resize(bytes - oldest.footprint());
         }
         return oldest;
+    }
+
+    List<Stanza> drain() {
+        List<Stanza> all = List.copyOf(waiting);
+        clear();
+        return all;
     }
 
     void clear() {

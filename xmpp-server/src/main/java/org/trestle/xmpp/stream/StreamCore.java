@@ -171,6 +171,18 @@ public final class StreamCore implements XmppStream {
         transport.open(header, features);
     }
 
+    /** Sends stream features without a new header. */
+    public void sendFeatures(List<Element> features) {
+        if (!hasEnded()) {
+            transport.sendFeatures(features);
+        }
+    }
+
+    /** Removes and returns the stanzas that were queued during the negotiation. */
+    public List<Stanza> takeQueuedStanzas() {
+        return output.early().drain();
+    }
+
     /** Sends an element that declares its own namespace. */
     public void sendXml(String xml) {
         if (!hasEnded()) {

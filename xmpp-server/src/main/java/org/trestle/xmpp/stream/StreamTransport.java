@@ -28,6 +28,11 @@ public interface StreamTransport {
     /** Sends the server's stream header, followed by the features unless they are null. */
     void open(ServerHeader header, @Nullable List<Element> features);
 
+    /** Sends stream features without a header, by default as a separate document. */
+    default void sendFeatures(List<Element> features) {
+        sendXml(StreamXml.standalone(StreamXml.features(features)));
+    }
+
     /** Sends an element that declares its own namespace. */
     void sendXml(String xml);
 

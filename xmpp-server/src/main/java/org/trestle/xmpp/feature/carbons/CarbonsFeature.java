@@ -1,5 +1,7 @@
 package org.trestle.xmpp.feature.carbons;
 
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.xmpp.feature.Feature;
@@ -42,6 +44,11 @@ public final class CarbonsFeature implements Feature {
                 NAMESPACE,
                 Scope.ACCOUNT,
                 request -> setEnabled(context.services(), request, false));
+        context.inlineBind(
+                NAMESPACE,
+                (session, request) -> request.child("enable", NAMESPACE) == null
+                        ? CompletableFuture.completedFuture(List.of())
+                        : session.presenceState().setCarbons(true).thenApply(done -> List.of()));
         context.route()
                 .carbons((message, direction) ->
                         CarbonRules.isEligible(message, direction) ? CarbonCopy.of(message, direction) : null);

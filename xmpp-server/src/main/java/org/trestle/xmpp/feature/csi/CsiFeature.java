@@ -1,9 +1,13 @@
 package org.trestle.xmpp.feature.csi;
 
 import io.micrometer.core.instrument.Counter;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureInfo;
+import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.xml.Element;
 
 /**
@@ -23,10 +27,17 @@ public final class CsiFeature implements Feature {
         Element feature = Element.of("csi", NAMESPACE).build();
         Counter saved = context.services().registry().counter("xmpp.csi.saved");
         context.advertise(FeatureContext.Stage.AFTER_LOGIN, () -> feature);
-        context.nonza("inactive", NAMESPACE, session -> {
+        Consumer<ClientSession> deactivate = session -> {
             if (!session.hasCsiQueue()) {
                 session.setCsiQueue(new InactiveClientQueue(session.address(), saved));
             }
+        };
+        context.nonza("inactive", NAMESPACE, deactivate);
+        context.inlineBind(NAMESPACE, (session, request) -> {
+            if (request.child("inactive", NAMESPACE) != null) {
+                deactivate.accept(session);
+            }
+            return CompletableFuture.completedFuture(List.of());
         });
         context.nonza("active", NAMESPACE, session -> session.setCsiQueue(null));
     }

@@ -13,6 +13,7 @@ import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.policy.ConflictPolicy;
 import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.policy.ReservedAddresses;
 import org.trestle.xmpp.session.SessionAdmission;
@@ -24,6 +25,7 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stream.LoginListener;
 import org.trestle.xmpp.stream.XmppStream;
 import org.trestle.xmpp.stream.c2s.BindResult;
+import org.trestle.xmpp.stream.c2s.InlineSessions;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 import org.trestle.xmpp.stream.c2s.StreamHost;
 import org.trestle.xmpp.xml.Element;
@@ -45,6 +47,7 @@ public final class ClientStreamHost implements StreamHost {
     private final SessionAdmission admission;
     private final ResourceBinder binder;
     private final TaskMonitor reservations;
+    private final InlineSessions inlineSessions;
 
     public ClientStreamHost(
             Cluster cluster,
@@ -63,6 +66,8 @@ public final class ClientStreamHost implements StreamHost {
         this.resumer = resumer;
         this.admission = sessions.admission();
         this.binder = new ResourceBinder(sessions, cluster, endpoints, sessions.settings(), features::isInfrastructure);
+        this.inlineSessions = new InlineBinder(
+                cluster.directory(), features, sessions.context().limits().idleTimeout(), this::bind);
         this.reservations = new TaskMonitor("reserved-addresses", registry);
     }
 
@@ -122,20 +127,30 @@ public final class ClientStreamHost implements StreamHost {
     }
 
     @Override
+    public @Nullable InlineSessions inlineSessions() {
+        return cluster.level() >= Cluster.RESOURCE_LIMITS ? inlineSessions : null;
+    }
+
+    @Override
     public CompletionStage<BindResult> bind(XmppStream stream, BareJid account, @Nullable String resource) {
+        return bind(stream, account, resource, sessions.settings().conflictPolicy());
+    }
+
+    private CompletionStage<BindResult> bind(
+            XmppStream stream, BareJid account, @Nullable String resource, ConflictPolicy policy) {
         Priority priority = sessions.priorityOf(account);
         if (priority != Priority.RESERVED) {
-            return admission.startOrEnqueue(stream.loop(), () -> claim(stream, account, resource, priority));
+            return admission.startOrEnqueue(stream.loop(), () -> claim(stream, account, resource, policy, priority));
         }
         if (stream.peer().getAddress() != null && accepting()) {
             reservations.watch(ReservedAddresses.record(
                     cluster.tables(), account, stream.peer().getAddress()));
         }
-        return admission.startNow(() -> claim(stream, account, resource, priority));
+        return admission.startNow(() -> claim(stream, account, resource, policy, priority));
     }
 
     private CompletionStage<BindResult> claim(
-            XmppStream stream, BareJid account, @Nullable String resource, Priority priority) {
+            XmppStream stream, BareJid account, @Nullable String resource, ConflictPolicy policy, Priority priority) {
         StanzaError full = admission.refusal(priority, stream.peer());
         if (full != null) {
             return CompletableFuture.completedFuture(binder.refused(full));
@@ -144,7 +159,7 @@ public final class ClientStreamHost implements StreamHost {
             return CompletableFuture.completedFuture(binder.refused(StanzaError.of(
                     StanzaError.Condition.RESOURCE_CONSTRAINT, "this node has no quorum; connect to another node")));
         }
-        return binder.bind(stream, account, resource);
+        return binder.bind(stream, account, resource, policy);
     }
 
     @Override

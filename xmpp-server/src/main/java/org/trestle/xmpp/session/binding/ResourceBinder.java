@@ -63,7 +63,8 @@ final class ResourceBinder {
     private record BindRequest(
             XmppStream stream, ConflictPolicy policy, int attempt, CompletableFuture<BindResult> result) {}
 
-    CompletionStage<BindResult> bind(XmppStream stream, BareJid account, @Nullable String resource) {
+    CompletionStage<BindResult> bind(
+            XmppStream stream, BareJid account, @Nullable String resource, ConflictPolicy policy) {
         CompletableFuture<BindResult> result = new CompletableFuture<>();
         FullJid jid;
         try {
@@ -86,7 +87,7 @@ final class ResourceBinder {
                     }));
             return result;
         }
-        BindRequest claim = new BindRequest(stream, settings.conflictPolicy(), 1, result);
+        BindRequest claim = new BindRequest(stream, policy, 1, result);
         if (isInUse(jid)) {
             resolveConflict(claim, jid);
         } else {

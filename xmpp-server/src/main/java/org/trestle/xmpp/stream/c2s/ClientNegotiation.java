@@ -1,5 +1,7 @@
 package org.trestle.xmpp.stream.c2s;
 
+import java.util.List;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.sasl.SaslStep;
 import org.trestle.net.peer.ConnectionPeer;
@@ -7,6 +9,7 @@ import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.StanzaReader;
 import org.trestle.xmpp.stream.StreamCore;
 import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.xml.Element;
 
 /** The state that the {@link StreamFeature}s of one client stream share. Confined to the stream's event loop. */
 final class ClientNegotiation {
@@ -25,6 +28,7 @@ final class ClientNegotiation {
     private final StreamHost host;
     private final ClientSettings settings;
     private final LoginAdmission admission;
+    private final Supplier<List<Element>> features;
 
     private Phase phase = Phase.HEADER;
     private StanzaReader reader = StanzaReader.ofClient(null);
@@ -34,7 +38,14 @@ final class ClientNegotiation {
     /** The number of account deletions that this node had seen when the authentication started. */
     private long deletionsSeen;
 
-    ClientNegotiation(StreamCore stream, StreamHost host, ClientSettings settings, LoginAdmission admission) {
+    /** @param features supplies the stream features for the current state */
+    ClientNegotiation(
+            StreamCore stream,
+            StreamHost host,
+            ClientSettings settings,
+            LoginAdmission admission,
+            Supplier<List<Element>> features) {
+        this.features = features;
         this.stream = stream;
         this.host = host;
         this.settings = settings;
@@ -105,6 +116,11 @@ final class ClientNegotiation {
         phase = Phase.UNBOUND;
         stream.authenticated(success.until(), success.byToken());
         stream.largestStanza(host.maxStanzaBytes(account));
+    }
+
+    /** Sends the stream features without a stream restart, as SASL2 requires (XEP-0388 2.6.1). */
+    void sendFeatures() {
+        stream.sendFeatures(features.get());
     }
 
     /** Records that the stream has a new or a resumed session. */

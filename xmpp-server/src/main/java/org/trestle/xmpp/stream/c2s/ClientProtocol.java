@@ -15,6 +15,7 @@ import org.trestle.xmpp.stream.StanzaInput;
 import org.trestle.xmpp.stream.StreamCore;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamError.Condition;
+import org.trestle.xmpp.stream.StreamLimits;
 import org.trestle.xmpp.stream.StreamListener;
 import org.trestle.xmpp.stream.StreamManagement;
 import org.trestle.xmpp.stream.StreamRedirector;
@@ -31,6 +32,7 @@ import org.trestle.xmpp.xml.Token;
 final class ClientProtocol implements Protocol {
     private final StreamCore stream;
     private final StreamHost host;
+    private final StreamLimits limits;
     private final LoginAdmission admission;
     private final ClientNegotiation negotiation;
     private final PreAuthRequests preAuthRequests;
@@ -45,7 +47,8 @@ final class ClientProtocol implements Protocol {
         this.admission = admission;
         this.stream = stream;
         this.host = host;
-        this.negotiation = new ClientNegotiation(stream, host, settings, admission);
+        this.negotiation = new ClientNegotiation(stream, host, settings, admission, this::advertisements);
+        this.limits = settings.limits();
         this.preAuthRequests = new PreAuthRequests(stream, host);
         this.features = List.of(
                 new StartTlsFeature(stream, negotiation),
@@ -137,7 +140,25 @@ final class ClientProtocol implements Protocol {
             }
         }
         elements.addAll(host.features(negotiation.account() != null));
+        InlineSessions sessions = host.inlineSessions();
+        if (sessions != null && (negotiation.account() != null || negotiation.mayAuthenticate())) {
+            elements.add(streamLimits(sessions));
+        }
         return elements;
+    }
+
+    /** Returns the limits that apply until the next stream features (XEP-0478). */
+    private Element streamLimits(InlineSessions sessions) {
+        BareJid account = negotiation.account();
+        int maxBytes = (account == null ? limits.beforeAuthentication() : limits.afterAuthentication()).maxBytes();
+        Element.Builder element = Element.of("limits", "urn:xmpp:stream-limits:0");
+        // A higher limit of the account applies only on some transports, so none is announced for it.
+        if (account == null || host.maxStanzaBytes(account) <= maxBytes) {
+            element.child("max-bytes", Integer.toString(maxBytes));
+        }
+        return element.child(
+                        "idle-seconds", Long.toString(sessions.idleTimeout().toSeconds()))
+                .build();
     }
 
     @Override

@@ -39,7 +39,7 @@ final class ResourceBindingFeature implements StreamFeature {
 
     @Override
     public boolean isAvailable() {
-        return negotiation.account() != null;
+        return negotiation.account() != null && negotiation.phase() != Phase.BOUND;
     }
 
     @Override

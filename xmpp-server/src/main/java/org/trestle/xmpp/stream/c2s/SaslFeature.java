@@ -1,9 +1,15 @@
 package org.trestle.xmpp.stream.c2s;
 
+import java.util.ArrayList;
 import java.util.Base64;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.attempts.LoginRefusal;
+import org.trestle.auth.fast.FastToken;
+import org.trestle.auth.sasl.FastLogin;
 import org.trestle.auth.sasl.SaslExchange;
 import org.trestle.auth.sasl.SaslOffer;
 import org.trestle.auth.sasl.SaslStep;
@@ -17,7 +23,7 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 import org.trestle.xmpp.xml.Token;
 
-/** Runs the SASL exchanges of one stream and limits the number of attempts (RFC 6120 6). */
+/** Runs the SASL exchanges of one stream in the profiles of RFC 6120 6 and of SASL2 (XEP-0388), with one limit on the attempts for both. */
 final class SaslFeature implements StreamFeature {
     /** The limit on attempts that end before any credentials are checked. It exceeds the number of mechanisms. */
     static final int MAX_DECLINED_ATTEMPTS = 10;
@@ -32,6 +38,16 @@ final class SaslFeature implements StreamFeature {
     /** The mechanisms offered on this stream, or null if none are on offer. */
     private @Nullable SaslOffer offer;
 
+    /** The functions for SASL2, or null if it is not offered on this stream. */
+    private @Nullable InlineSessions inline;
+
+    /** The namespace of the profile in which the latest attempt was made. */
+    private String profile = Namespaces.SASL;
+
+    /** The request of the current SASL2 attempt and its FAST part, if any. */
+    private @Nullable Sasl2Request request;
+
+    private @Nullable FastLogin fast;
     private @Nullable SaslExchange exchange;
     private int failures;
     private int declined;
@@ -64,8 +80,14 @@ final class SaslFeature implements StreamFeature {
                         negotiation.announcedAccount());
         Element.Builder mechanisms = Element.of("mechanisms", Namespaces.SASL);
         offer.mechanisms().forEach(name -> mechanisms.child("mechanism", name));
+        List<Element> features = new ArrayList<>(List.of(mechanisms.build()));
+        inline = offer.mechanisms().isEmpty() ? null : host.inlineSessions();
+        if (inline != null) {
+            features.add(Sasl2Request.advertisement(
+                    offer.mechanisms(), host.mechanisms().fastMechanisms(offer), inline.bindFeatures()));
+        }
         if (offer.bindingTypes().isEmpty()) {
-            return List.of(mechanisms.build());
+            return features;
         }
         Element.Builder bindings = Element.of("sasl-channel-binding", Namespaces.CHANNEL_BINDING);
         for (String type : offer.bindingTypes()) {
@@ -73,15 +95,26 @@ final class SaslFeature implements StreamFeature {
                     .attribute("type", type)
                     .build());
         }
-        return List.of(mechanisms.build(), bindings.build());
+        features.add(bindings.build());
+        return features;
     }
 
     @Override
     public boolean negotiate(Token.Child child) {
-        if (negotiation.phase() != Phase.UNAUTHENTICATED
-                || !child.tag().namespace().equals(Namespaces.SASL)) {
+        if (negotiation.phase() != Phase.UNAUTHENTICATED) {
             return false;
         }
+        String namespace = child.tag().namespace();
+        boolean sasl2 = namespace.equals(Sasl2Request.NAMESPACE);
+        if (exchange != null && sasl2 != isSasl2()) {
+            // XEP-0388 2.4 allows no other traffic during an exchange.
+            stream.close(StreamError.of(Condition.POLICY_VIOLATION, "an authentication exchange is in progress"));
+            return true;
+        }
+        if (sasl2 ? inline == null : !namespace.equals(Namespaces.SASL)) {
+            return false;
+        }
+        profile = namespace;
         if (offer == null) {
             refuseWithoutTls();
         } else {
@@ -95,12 +128,20 @@ final class SaslFeature implements StreamFeature {
         return true;
     }
 
+    private boolean isSasl2() {
+        return profile.equals(Sasl2Request.NAMESPACE);
+    }
+
     private void handle(Element element, SaslOffer offer) {
+        String first = isSasl2() ? "authenticate" : "auth";
+        if (element.name().equals(first)) {
+            auth(element, offer);
+            return;
+        }
         switch (element.name()) {
-            case "auth" -> auth(element, offer);
             case "response" -> respond(element, exchange);
             case "abort" -> refuse(LoginRefusal.ABORTED, "the client aborted the authentication");
-            default -> refuse(LoginRefusal.MALFORMED, "expected auth, response or abort");
+            default -> refuse(LoginRefusal.MALFORMED, "expected " + first + ", response or abort");
         }
     }
 
@@ -110,28 +151,34 @@ final class SaslFeature implements StreamFeature {
         this.mechanism = mechanism == null ? "" : mechanism;
         if (exchange != null) {
             refuse(LoginRefusal.MALFORMED, "an exchange is already in progress");
-        } else if (mechanism == null) {
-            refuse(LoginRefusal.MECHANISM, "the attribute 'mechanism' is missing");
-        } else {
-            SaslExchange started = host.mechanisms().start(mechanism, offer);
-            if (started == null) {
-                refuse(LoginRefusal.MECHANISM, "this mechanism is not offered here");
-            } else {
-                exchange = started;
-                open(element, started);
-            }
+            return;
         }
-    }
-
-    /**
-     * Starts an exchange. A missing initial response differs from an empty one, which is sent as {@code =} (RFC 6120
-     * 6.4.2).
-     */
-    private void open(Element element, SaslExchange started) {
-        if (element.text().isEmpty() && element.firstChild() == null) {
+        if (mechanism == null) {
+            refuse(LoginRefusal.MECHANISM, "the attribute 'mechanism' is missing");
+            return;
+        }
+        request = isSasl2() ? new Sasl2Request(element) : null;
+        FastLogin.Parameters parameters = request == null ? null : request.fast();
+        fast = parameters == null ? null : host.mechanisms().fast(offer, parameters);
+        SaslExchange withToken = fast == null ? null : fast.start(mechanism);
+        SaslExchange started = withToken != null ? withToken : host.mechanisms().start(mechanism, offer);
+        if (started == null) {
+            boolean lacksId =
+                    request != null && host.mechanisms().fastMechanisms(offer).contains(mechanism);
+            refuse(
+                    LoginRefusal.MECHANISM,
+                    lacksId ? "a token needs a user-agent element with an id" : "this mechanism is not offered here");
+            return;
+        }
+        exchange = started;
+        // A missing initial response differs from an empty one (RFC 6120 6.4.2, XEP-0388 2.2).
+        Element initial = request != null
+                ? request.initialResponse()
+                : element.text().isEmpty() && element.firstChild() == null ? null : element;
+        if (initial == null) {
             stream.await(started.begin(), (step, failure) -> step(step));
         } else {
-            respond(element, started);
+            respond(initial, started);
         }
     }
 
@@ -141,7 +188,7 @@ final class SaslFeature implements StreamFeature {
         } else if (element.firstChild() != null) {
             refuse(LoginRefusal.MALFORMED, "expected base64 text, found an element");
         } else {
-            byte[] response = decode(element.text());
+            byte[] response = decode(isSasl2() ? element.text().strip() : element.text());
             if (response == null) {
                 refuse(LoginRefusal.ENCODING, "this is not base64");
             } else {
@@ -167,12 +214,17 @@ final class SaslFeature implements StreamFeature {
             return;
         }
         if (step instanceof SaslStep.Challenge challenge) {
-            String data =
-                    challenge.data().length == 0 ? "=" : Base64.getEncoder().encodeToString(challenge.data());
-            stream.sendXml("<challenge xmlns='" + Namespaces.SASL + "'>" + data + "</challenge>");
+            String data = challenge.data().length == 0 && !isSasl2()
+                    ? "="
+                    : Base64.getEncoder().encodeToString(challenge.data());
+            stream.sendXml("<challenge xmlns='" + profile + "'>" + data + "</challenge>");
         } else if (step instanceof SaslStep.Success success) {
             exchange = null;
             open = null;
+            if (request != null && inline != null) {
+                finishSasl2(success, request, inline);
+                return;
+            }
             String data = Base64.getEncoder().encodeToString(success.data());
             String start = "<success xmlns='" + Namespaces.SASL + "'";
             stream.sendXml(data.isEmpty() ? start + "/>" : start + ">" + data + "</success>");
@@ -187,6 +239,27 @@ final class SaslFeature implements StreamFeature {
         } else {
             refuse(LoginRefusal.UNAVAILABLE, "the server could not check this now; try again later");
         }
+    }
+
+    /** Commits the client's FAST tokens, and then processes its inline requests. */
+    private void finishSasl2(SaslStep.Success success, Sasl2Request inlineRequests, InlineSessions sessions) {
+        CompletionStage<Optional<FastToken>> issued =
+                fast == null ? CompletableFuture.completedFuture(Optional.empty()) : fast.finish(success);
+        request = null;
+        fast = null;
+        stream.await(issued, (token, failure) -> {
+            if (stream.hasEnded()) {
+                return;
+            }
+            if (token == null) {
+                refuse(LoginRefusal.UNAVAILABLE, "the token could not be invalidated; try again");
+                return;
+            }
+            offer = null;
+            negotiation.authenticated(success);
+            new InlineNegotiation(stream, host, sessions, negotiation, inlineRequests, success.data())
+                    .run(token.orElse(null));
+        });
     }
 
     /**
@@ -249,14 +322,14 @@ final class SaslFeature implements StreamFeature {
             declined++;
         }
         stream.count(Event.AUTHENTICATION_FAILED);
-        Element.Builder text = Element.of("text", Namespaces.SASL).text(failed.text());
+        Element.Builder text = Element.of("text", profile).text(failed.text());
         // Clients that log in with a token recognize the text element only if it has no attributes, so xml:lang is
         // omitted for them.
         if (failed.cause() != LoginRefusal.TOKEN) {
             text.attribute(new Attribute(Namespaces.XML, "lang", "en"));
         }
-        Element failure = Element.of("failure", Namespaces.SASL)
-                .child(failed.condition())
+        Element failure = Element.of("failure", profile)
+                .child(Element.of(failed.condition(), Namespaces.SASL).build())
                 .child(text.build())
                 .build();
         stream.sendXml(failure.toString());

@@ -28,6 +28,14 @@ public interface StreamHost {
 
     SaslMechanisms mechanisms();
 
+    /**
+     * Returns the functions for SASL2, or null while it must not be offered. Some clients refuse a server that stops
+     * offering it, so every member of the cluster must support it.
+     */
+    default @Nullable InlineSessions inlineSessions() {
+        return null;
+    }
+
     /** Returns the number of account deletions that this node has seen. */
     default long accountDeletions() {
         return 0;

@@ -23,7 +23,7 @@ import org.trestle.xmpp.xml.XmlWriter;
  */
 final class StreamManagementFeature implements StreamFeature {
     /** The maximum length of a resumption ID, in characters. */
-    private static final int MAX_ID_CHARS = 4_000;
+    static final int MAX_ID_CHARS = 4_000;
 
     private final StreamCore stream;
     private final StreamHost host;
@@ -37,7 +37,9 @@ final class StreamManagementFeature implements StreamFeature {
 
     @Override
     public boolean isAvailable() {
-        return negotiation.account() != null;
+        StreamListener session = stream.listener();
+        StreamManagement management = session == null ? null : session.management();
+        return negotiation.account() != null && (management == null || !management.isEnabled());
     }
 
     @Override
@@ -71,10 +73,15 @@ final class StreamManagementFeature implements StreamFeature {
 
     /** Sends {@code <failed/>} for a request that cannot be granted (XEP-0198 3). */
     private void sendFailed(StanzaError.Condition condition, @Nullable Integer handled) {
-        send(Element.of("failed", Namespaces.STREAM_MANAGEMENT)
+        send(failed(condition, handled));
+    }
+
+    static Element failed(StanzaError.Condition condition, @Nullable Integer handled) {
+        return Element.of("failed", Namespaces.STREAM_MANAGEMENT)
                 .attribute("h", handled == null ? null : Integer.toUnsignedString(handled))
                 .child(Element.of(condition.elementName(), Namespaces.STANZA_ERRORS)
-                        .build()));
+                        .build())
+                .build();
     }
 
     /** Handles a stream management element on a bound stream. */
@@ -104,7 +111,7 @@ final class StreamManagementFeature implements StreamFeature {
     }
 
     private void handleAcknowledgement(StartTag tag, StreamManagement management) {
-        Integer count = count(tag);
+        Integer count = parseCount(tag.attribute("h"));
         if (!management.isEnabled()) {
             sendFailed(StanzaError.Condition.UNEXPECTED_REQUEST, null);
         } else if (count == null) {
@@ -119,11 +126,20 @@ final class StreamManagementFeature implements StreamFeature {
 
     /** Handles {@code <enable/>}. A client may enable stream management only once per stream (XEP-0198 3). */
     private void enable(StartTag tag, StreamManagement management) {
-        StreamManagement.Enabled enabled = management.enable(isTrue(tag.attribute("resume")), seconds(tag));
+        Element enabled = enable(management, tag.attribute("resume"), tag.attribute("max"));
         if (enabled == null) {
             sendFailed(StanzaError.Condition.UNEXPECTED_REQUEST, null);
             stream.close(StreamError.of(Condition.POLICY_VIOLATION, "stream management is already enabled"));
-            return;
+        } else {
+            send(enabled);
+        }
+    }
+
+    /** Enables stream management with the attributes of {@code <enable/>}. Returns the response, or null if it is already enabled. */
+    static @Nullable Element enable(StreamManagement management, @Nullable String resume, @Nullable String max) {
+        StreamManagement.Enabled enabled = management.enable(isTrue(resume), seconds(max));
+        if (enabled == null) {
+            return null;
         }
         Element.Builder answer = Element.of("enabled", Namespaces.STREAM_MANAGEMENT);
         if (enabled.id() != null) {
@@ -131,12 +147,12 @@ final class StreamManagementFeature implements StreamFeature {
                     .attribute("resume", "true")
                     .attribute("max", Integer.toString(enabled.seconds()));
         }
-        send(answer);
+        return answer.build();
     }
 
     private void resume(StartTag tag, BareJid account) {
         String id = tag.attribute("previd");
-        Integer handled = count(tag);
+        Integer handled = parseCount(tag.attribute("h"));
         if (id == null || id.length() > MAX_ID_CHARS || handled == null) {
             sendFailed(StanzaError.Condition.BAD_REQUEST, null);
             return;
@@ -147,11 +163,18 @@ final class StreamManagementFeature implements StreamFeature {
     private void resumeDone(String previous, @Nullable ResumeResult result) {
         if (result instanceof ResumeResult.Resumed resumed) {
             negotiation.bound();
-            stream.open(resumed.listener(), () -> resumed(previous, resumed.handled()));
+            stream.open(resumed.listener(), () -> send(resumed(previous, resumed.handled())));
             negotiation.completed(this);
         } else if (result instanceof ResumeResult.Failed refusal) {
             sendFailed(refusal.condition(), refusal.handled());
-        } else if (result instanceof ResumeResult.NotNow) {
+        } else {
+            endAfterFailedResumption(stream, result);
+        }
+    }
+
+    /** Ends the stream after a resumption that has neither succeeded nor been refused. */
+    static void endAfterFailedResumption(StreamCore stream, @Nullable ResumeResult result) {
+        if (result instanceof ResumeResult.NotNow) {
             stream.later(stream::drop);
         } else {
             stream.close(
@@ -161,23 +184,23 @@ final class StreamManagementFeature implements StreamFeature {
         }
     }
 
-    private void resumed(String id, int handled) {
-        send(Element.of("resumed", Namespaces.STREAM_MANAGEMENT)
+    static Element resumed(String id, int handled) {
+        return Element.of("resumed", Namespaces.STREAM_MANAGEMENT)
                 .attribute("previd", id)
-                .attribute("h", Integer.toUnsignedString(handled)));
+                .attribute("h", Integer.toUnsignedString(handled))
+                .build();
     }
 
-    private void send(Element.Builder element) {
-        stream.sendXml(XmlWriter.text(element.build(), Namespaces.CLIENT));
+    private void send(Element element) {
+        stream.sendXml(XmlWriter.text(element, Namespaces.CLIENT));
     }
 
-    private static boolean isTrue(@Nullable String value) {
+    static boolean isTrue(@Nullable String value) {
         return "true".equals(value) || "1".equals(value);
     }
 
     /** Returns the client's preferred maximum resumption time, or 0 if it states none. */
-    private static int seconds(StartTag tag) {
-        String max = tag.attribute("max");
+    private static int seconds(@Nullable String max) {
         try {
             return max == null ? 0 : Math.max(0, Integer.parseInt(max));
         } catch (NumberFormatException notANumber) {
@@ -185,8 +208,7 @@ final class StreamManagementFeature implements StreamFeature {
         }
     }
 
-    private static @Nullable Integer count(StartTag tag) {
-        String text = tag.attribute("h");
+    static @Nullable Integer parseCount(@Nullable String text) {
         try {
             return text == null ? null : Integer.parseUnsignedInt(text);
         } catch (NumberFormatException notANumber) {

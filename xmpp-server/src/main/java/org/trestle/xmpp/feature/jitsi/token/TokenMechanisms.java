@@ -8,6 +8,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.attempts.LoginRefusal;
+import org.trestle.auth.sasl.FastLogin;
 import org.trestle.auth.sasl.SaslChannel;
 import org.trestle.auth.sasl.SaslExchange;
 import org.trestle.auth.sasl.SaslMechanisms;
@@ -70,5 +71,15 @@ public final class TokenMechanisms implements SaslMechanisms {
                 .thenApply(step -> step instanceof SaslStep.Success success
                         ? new SaslStep.Success(success.data(), success.username(), success.until(), true)
                         : step);
+    }
+
+    @Override
+    public List<String> fastMechanisms(SaslOffer offer) {
+        return others.fastMechanisms(offer);
+    }
+
+    @Override
+    public @Nullable FastLogin fast(SaslOffer offer, FastLogin.Parameters parameters) {
+        return others.fast(offer, parameters);
     }
 }

@@ -204,6 +204,11 @@ public final class TcpTransport extends ChannelInboundHandlerAdapter implements 
     }
 
     @Override
+    public void sendFeatures(List<Element> features) {
+        sendXml(StreamXml.features(features));
+    }
+
+    @Override
     public void sendXml(String xml) {
         output.xml(xml);
         dropIfNotReading();

@@ -1,0 +1,171 @@
+package org.trestle.auth.fast;
+
+import java.nio.charset.StandardCharsets;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.time.Instant;
+import java.time.InstantSource;
+import java.time.temporal.ChronoUnit;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.Comparator;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.keys.Hmac;
+import org.trestle.auth.scram.Credentials;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+
+/** Stores FAST tokens in a replicated table, with one row per account and client installation. Thread-safe. */
+public final class FastTokenStore {
+    /** The maximum number of clients per account that have tokens. A further client displaces one of them. */
+    public static final int MAX_CLIENTS_PER_ACCOUNT = 20;
+
+    /** How long a token is valid. */
+    public static final Duration LIFETIME = Duration.ofDays(21);
+
+    /** The age from which a token is replaced when it is used. */
+    public static final Duration ROTATION_AGE = Duration.ofDays(1);
+
+    private static final String TABLE = "of-account.fast-tokens";
+    private static final int SECRET_OCTETS = 32;
+    private static final int CLIENT_OCTETS = 6;
+
+    private final Tables tables;
+    private final Credentials credentials;
+    private final Predicate<String> temporary;
+    private final InstantSource clock;
+    private final SecureRandom random = new SecureRandom();
+
+    /** @param temporary tests whether a bare JID is that of a guest, who gets no tokens */
+    public FastTokenStore(Tables tables, Credentials credentials, Predicate<String> temporary, InstantSource clock) {
+        this.tables = tables;
+        this.credentials = credentials;
+        this.temporary = temporary;
+        this.clock = clock;
+    }
+
+    /** Returns the public name of a client installation. It does not reveal the user agent ID (XEP-0386 3.2.1). */
+    public static String clientName(String jid, String userAgentId) {
+        return HexFormat.of()
+                .formatHex(
+                        Hmac.of(
+                                "HmacSHA256",
+                                jid.getBytes(StandardCharsets.UTF_8),
+                                userAgentId.getBytes(StandardCharsets.UTF_8)),
+                        0,
+                        CLIENT_OCTETS);
+    }
+
+    /** Adds the deletion of all tokens of an account to a change. */
+    public static Change.Builder revokeAll(Change.Builder change, Tables tables, String jid) {
+        tables.rows(TABLE, jid + "/").forEach(row -> change.delete(TABLE, row.key()));
+        return change;
+    }
+
+    /** Returns a client's tokens, including those that are no longer valid. */
+    public ClientTokens read(String jid, String client) {
+        Row row = tables.get(TABLE, jid + "/" + client);
+        return row == null ? new ClientTokens(client, "", null, null, Change.ABSENT) : ClientTokens.decode(row);
+    }
+
+    /** Returns the clients of an account that can log in with a token. */
+    public List<ClientTokens> list(String jid) {
+        return tables.rows(TABLE, jid + "/").stream()
+                .map(ClientTokens::decode)
+                .filter(client -> canLogIn(jid, client))
+                .toList();
+    }
+
+    /** Returns whether the account may still log in with the password from which the token derives. */
+    public boolean hasCurrentPassword(String jid, FastToken token) {
+        return credentials.passwordVersions(jid).contains(token.passwordVersion());
+    }
+
+    public boolean isExpired(FastToken token) {
+        return !clock.instant().isBefore(token.expiry());
+    }
+
+    public boolean isDueForRotation(FastToken token) {
+        return !clock.instant().isBefore(token.issued().plus(ROTATION_AGE));
+    }
+
+    /** Creates a token without storing it. Returns null if this login is not entitled to one. */
+    public @Nullable FastToken create(String jid, HashedTokenMechanism mechanism, String passwordVersion) {
+        if (passwordVersion.isEmpty() || temporary.test(jid)) {
+            return null;
+        }
+        byte[] secret = new byte[SECRET_OCTETS];
+        random.nextBytes(secret);
+        Instant now = clock.instant().truncatedTo(ChronoUnit.SECONDS);
+        return new FastToken(
+                mechanism,
+                Base64.getUrlEncoder().withoutPadding().encodeToString(secret),
+                now,
+                now.plus(LIFETIME),
+                passwordVersion);
+    }
+
+    /**
+     * Writes a client's tokens, and completes with true when every reachable node has them. Completes with false if the
+     * row was changed since it was read, for example by a revocation.
+     */
+    public CompletionStage<Boolean> write(String jid, ClientTokens client) {
+        Change.Builder change = Change.of();
+        String key = jid + "/" + client.client();
+        if (client.tokens().isEmpty()) {
+            change.delete(TABLE, key);
+        } else {
+            change.put(TABLE, key, client.encode(), client.version());
+            evict(change, jid, client.client());
+        }
+        return tables.commit(change.build())
+                .thenCompose(outcome -> outcome.applied()
+                        ? tables.awaitAppliedEverywhere().handle((done, lost) -> true)
+                        : CompletableFuture.completedFuture(false));
+    }
+
+    /** Deletes the tokens of one client, or of all clients of the account if {@code client} is null. */
+    public CompletionStage<Void> revoke(String jid, @Nullable String client) {
+        Change change = (client == null
+                        ? revokeAll(Change.of(), tables, jid)
+                        : Change.of().delete(TABLE, jid + "/" + client))
+                .build();
+        return change.ops().isEmpty()
+                ? CompletableFuture.completedFuture(null)
+                : tables.commit(change).thenAccept(outcome -> {});
+    }
+
+    /**
+     * Deletes the rows without a valid token, and those above the limit. Clients that have never used a token go first,
+     * because some web clients invent a new ID for every page load and would otherwise displace the user's devices.
+     */
+    private void evict(Change.Builder change, String jid, String except) {
+        List<ClientTokens> others = new ArrayList<>();
+        for (Row row : tables.rows(TABLE, jid + "/")) {
+            ClientTokens other = ClientTokens.decode(row);
+            if (other.client().equals(except)) {
+                continue;
+            }
+            if (canLogIn(jid, other)) {
+                others.add(other);
+            } else {
+                change.delete(TABLE, row.key());
+            }
+        }
+        others.stream()
+                .sorted(Comparator.<ClientTokens, Boolean>comparing(other -> other.current() != null)
+                        .thenComparingLong(ClientTokens::version))
+                .limit(Math.max(0, others.size() + 1 - MAX_CLIENTS_PER_ACCOUNT))
+                .forEach(other -> change.delete(TABLE, jid + "/" + other.client()));
+    }
+
+    private boolean canLogIn(String jid, ClientTokens client) {
+        return client.tokens().stream().anyMatch(token -> !isExpired(token) && hasCurrentPassword(jid, token));
+    }
+}

@@ -1,0 +1,157 @@
+package org.trestle.auth.sasl;
+
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.attempts.LoginRateLimiter;
+import org.trestle.auth.attempts.LoginRefusal;
+import org.trestle.auth.fast.ClientTokens;
+import org.trestle.auth.fast.FastToken;
+import org.trestle.auth.fast.FastTokenStore;
+import org.trestle.auth.fast.HashedTokenMechanism;
+import org.trestle.auth.prep.Prepared;
+import org.trestle.auth.scram.ChannelBindings;
+
+/**
+ * The part of one SASL2 login that concerns FAST (XEP-0484): it verifies a token, and issues, rotates or invalidates
+ * tokens after the authentication. Calls are sequential.
+ */
+public final class FastLogin {
+    private static final int PROOF_OCTETS = 32;
+    private static final int MAX_DESCRIPTION_CHARS = 100;
+
+    /**
+     * What the client has sent about FAST.
+     *
+     * @param userAgentId the ID of the client installation
+     * @param description the client's software and device
+     * @param requestedMechanism the mechanism for which the client requests a token, or null
+     * @param invalidate whether the client's tokens are to be deleted after it has logged in with one
+     */
+    public record Parameters(
+            String userAgentId,
+            String description,
+            @Nullable String requestedMechanism,
+            boolean invalidate) {}
+
+    private final FastTokenStore store;
+    private final LoginRateLimiter attempts;
+    private final SaslOffer offer;
+    private final Parameters parameters;
+
+    /** The row and the token with which the client has authenticated, or null if it has used another mechanism. */
+    private @Nullable ClientTokens verified;
+
+    private @Nullable FastToken used;
+
+    FastLogin(FastTokenStore store, LoginRateLimiter attempts, SaslOffer offer, Parameters parameters) {
+        this.store = store;
+        this.attempts = attempts;
+        this.offer = offer;
+        this.parameters = parameters;
+    }
+
+    /** Returns the names of the mechanisms that a channel supports. A token can be replayed, so it needs what PLAIN needs. */
+    static List<String> mechanisms(SaslChannel channel) {
+        return Arrays.stream(HashedTokenMechanism.values())
+                .filter(mechanism ->
+                        (channel.secured() || channel.plainAllowed()) && mechanism.isPossible(channel.bindings()))
+                .map(HashedTokenMechanism::saslName)
+                .toList();
+    }
+
+    /** Begins an exchange with a token. Returns null if the mechanism is not one of the offered token mechanisms. */
+    public @Nullable SaslExchange start(String name) {
+        HashedTokenMechanism mechanism = offered(name);
+        return mechanism == null ? null : response -> CompletableFuture.completedFuture(verify(mechanism, response));
+    }
+
+    private @Nullable HashedTokenMechanism offered(@Nullable String name) {
+        return name != null && mechanisms(offer.channel()).contains(name) ? HashedTokenMechanism.named(name) : null;
+    }
+
+    /** Verifies the only message of the mechanism: the user name, a zero byte and the proof. */
+    private SaslStep verify(HashedTokenMechanism mechanism, byte[] message) {
+        int separator = message.length - PROOF_OCTETS - 1;
+        if (separator < 1 || message[separator] != 0) {
+            return new SaslStep.Failure(
+                    LoginRefusal.MALFORMED, "malformed initial response for " + mechanism.saslName());
+        }
+        String username;
+        try {
+            username = Prepared.username(new String(message, 0, separator, StandardCharsets.UTF_8));
+        } catch (IllegalArgumentException invalid) {
+            return new SaslStep.Failure(LoginRefusal.MALFORMED, String.valueOf(invalid.getMessage()));
+        }
+        String jid = username + "@" + offer.domain();
+        LoginRateLimiter.Attempt attempt =
+                attempts.begin(offer.channel().peer(), offer.channel().edge());
+        if (!attempt.tryAcquire(jid)) {
+            return SaslStep.Failure.of(LoginRefusal.TOO_MANY_FAILURES, jid);
+        }
+        byte[] proof = Arrays.copyOfRange(message, separator + 1, message.length);
+        ChannelBindings bindings = offer.channel().bindings();
+        ClientTokens client = store.read(jid, FastTokenStore.clientName(jid, parameters.userAgentId()));
+        for (FastToken token : client.tokens()) {
+            if (token.mechanism() == mechanism
+                    && MessageDigest.isEqual(mechanism.proof(token.secret(), "Initiator", bindings), proof)
+                    && store.hasCurrentPassword(jid, token)) {
+                // A token does not prove the password, so it must not clear the failures of somebody who guesses it.
+                attempt.cancelled();
+                if (store.isExpired(token)) {
+                    return SaslStep.Failure.of(LoginRefusal.FAST_TOKEN_EXPIRED, jid);
+                }
+                verified = client;
+                used = token;
+                byte[] response = Objects.requireNonNull(mechanism.proof(token.secret(), "Responder", bindings));
+                return SaslStep.Success.byPassword(response, username, token.passwordVersion());
+            }
+        }
+        attempt.failed();
+        return SaslStep.Failure.of(LoginRefusal.FAST_TOKEN, jid);
+    }
+
+    /**
+     * Updates the client's tokens after a successful authentication, and completes with the new token, if any, once it is
+     * replicated. A login does not need a new token, so the stage fails only if an invalidation could not be committed.
+     */
+    public CompletionStage<Optional<FastToken>> finish(SaslStep.Success success) {
+        String jid = success.username() + "@" + offer.domain();
+        ClientTokens before =
+                verified != null ? verified : store.read(jid, FastTokenStore.clientName(jid, parameters.userAgentId()));
+        boolean invalidate = used != null && parameters.invalidate();
+        HashedTokenMechanism mechanism = offered(parameters.requestedMechanism());
+        if (mechanism == null && used != null && !invalidate && store.isDueForRotation(used)) {
+            mechanism = used.mechanism();
+        }
+        FastToken issued = mechanism == null ? null : store.create(jid, mechanism, success.passwordVersion());
+        boolean firstUse = used != null && used.equals(before.next());
+        if (issued == null && !firstUse && !invalidate) {
+            return CompletableFuture.completedFuture(Optional.empty());
+        }
+        // The older token stays valid until the client uses the newer one, which it may never receive.
+        FastToken current = invalidate ? null : firstUse ? used : before.current();
+        CompletionStage<Boolean> written =
+                store.write(jid, new ClientTokens(before.client(), description(), current, issued, before.version()));
+        return (invalidate ? written.thenCompose(FastLogin::requireWritten) : written.exceptionally(failure -> false))
+                .thenApply(stored -> Optional.ofNullable(stored ? issued : null));
+    }
+
+    private static CompletionStage<Boolean> requireWritten(boolean written) {
+        return written
+                ? CompletableFuture.completedFuture(true)
+                : CompletableFuture.failedFuture(
+                        new IllegalStateException("the client's tokens were changed concurrently"));
+    }
+
+    private String description() {
+        String text = parameters.description().strip();
+        return text.substring(0, Math.min(text.length(), MAX_DESCRIPTION_CHARS)).replaceAll("\\p{C}", " ");
+    }
+}
