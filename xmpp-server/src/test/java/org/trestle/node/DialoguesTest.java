@@ -27,6 +27,11 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.auth.fast.ClientTokens;
+import org.trestle.auth.fast.FastToken;
+import org.trestle.auth.fast.HashedTokenMechanism;
+import org.trestle.auth.scram.Credentials;
+import org.trestle.cluster.api.Change;
 import org.trestle.node.console.CommandDispatcher;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.shell.ConsoleException;
@@ -153,6 +158,22 @@ final class DialoguesTest {
                 Stream.of("desk", "phone", "tablet")
                         .forEach(resource ->
                                 node.cluster().directory().bind("bob@example.com", resource, resource, new byte[0]));
+            case "bob's phone has a token" -> {
+                FastToken token = new FastToken(
+                        HashedTokenMechanism.EXPORTER,
+                        "secret",
+                        Instant.parse("2126-11-01T15:30:00Z"),
+                        Instant.parse("2126-11-22T15:30:00Z"),
+                        ((Credentials) node.accounts())
+                                .passwordVersions("bob@example.com")
+                                .get(0));
+                node.accounts()
+                        .tokens()
+                        .write(
+                                "bob@example.com",
+                                new ClientTokens("5f1c09a2b7e4", "Conversations on Pixel", null, token, Change.ABSENT));
+                node.cluster().directory().bind("bob@example.com", "Conversations/5f1c09a2b7e4", "phone", new byte[0]);
+            }
             case "a call from outside" -> node.outside.call("198.51.100.7");
             case "all three nodes answer" -> node.connectThirdNodeToDns();
             case "two rooms" -> node.rooms();
