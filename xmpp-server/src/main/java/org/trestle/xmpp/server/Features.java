@@ -5,6 +5,7 @@ import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureInfo;
 import org.trestle.xmpp.feature.adhoc.AdHocFeature;
 import org.trestle.xmpp.feature.admin.AdminFeature;
+import org.trestle.xmpp.feature.bind.Bind2Feature;
 import org.trestle.xmpp.feature.blocking.BlockingFeature;
 import org.trestle.xmpp.feature.calls.CallsFeature;
 import org.trestle.xmpp.feature.caps.CapsFeature;
@@ -60,6 +61,7 @@ public final class Features {
                 new StanzaIdFeature(),
                 new OfflineFeature(),
                 new CsiFeature(),
+                new Bind2Feature(),
                 new PushFeature(),
                 new DiscoFeature(),
                 new ExtDiscoFeature(),
@@ -114,7 +116,6 @@ public final class Features {
                 new FeatureInfo("XEP-0175", "Best Practices for Use of SASL ANONYMOUS", "1.2"),
                 new FeatureInfo("XEP-0198", "Stream Management", "1.6.3"),
                 new FeatureInfo("XEP-0368", "SRV records for XMPP over TLS", "1.1.0"),
-                new FeatureInfo("XEP-0386", "Bind 2", "1.1.0"),
                 new FeatureInfo("XEP-0388", "Extensible SASL Profile", "1.0.4"),
                 new FeatureInfo("XEP-0440", "SASL Channel-Binding Type Capability", "1.0.0"),
                 new FeatureInfo("XEP-0474", "SASL SCRAM Downgrade Protection", "0.5.0"),
