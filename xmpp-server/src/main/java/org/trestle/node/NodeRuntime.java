@@ -11,7 +11,6 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.trestle.cluster.api.RecordSink;
 import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.node.ClusterNode;
 import org.trestle.cluster.raft.AtomixEngine;
@@ -27,6 +26,8 @@ import org.trestle.node.settings.NodeState;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.web.pages.PageFiles;
+import org.trestle.store.replica.ReplicatedStore;
+import org.trestle.store.replica.StoreFeed;
 import org.trestle.turn.net.TurnTls;
 
 /**
@@ -50,6 +51,7 @@ final class NodeRuntime {
     final PageFiles pages;
     final ClusterNode cluster;
     final SharedSettings settings;
+    final ReplicatedStore store;
 
     NodeRuntime(NodeOptions options, ShutdownStack started)
             throws StartException, IOException, PkiException, ConsoleException {
@@ -73,8 +75,10 @@ final class NodeRuntime {
         // A periodic task that throws is not scheduled again, so this alarm stays until the node is restarted.
         timers = new SystemTimers(loop, new TaskMonitor("timers", metrics)::failed);
 
+        StoreFeed records = new StoreFeed(config.data().resolve("store"));
+        started.add("store files", records::close);
         CompletionStage<ClusterNode> opening = ClusterNode.open(
-                options.cluster().settings(config), loops, loop, timers, new AtomixEngine(), metrics, RecordSink.NONE);
+                options.cluster().settings(config), loops, loop, timers, new AtomixEngine(), metrics, records);
         // Other threads are reading the Raft log, which takes a third of the startup time. Meanwhile this thread does
         // the work that does not need the cluster.
         pages = new PageFiles();
@@ -83,6 +87,8 @@ final class NodeRuntime {
         cluster = await(opening);
         started.add("cluster", () -> await(cluster.close()));
         settings = new SharedSettings(cluster.tables());
+        store = new ReplicatedStore(records, cluster, timers, metrics).start();
+        started.add("store", store);
     }
 
     /**

@@ -129,6 +129,7 @@ final class NodeServices {
                 listening -> XmppServer.open(
                         xmppSettings.settings(listening).withGate(gate),
                         cluster,
+                        runtime.store,
                         access.mechanisms,
                         access.accounts,
                         access.callBridges,

@@ -8,4 +8,12 @@ package org.trestle.store;
  * @param sequence the number of the operation that wrote the value; a later write has a higher number
  * @param time when the value was written, in milliseconds since 1970
  */
-public record KeyedRecord(String key, byte[] value, int size, long sequence, long time) {}
+public record KeyedRecord(String key, byte[] value, int size, long sequence, long time) {
+    /** The approximate size of a record's index rows. It also limits the number of records that fit into a quota. */
+    private static final int OVERHEAD_BYTES = 128;
+
+    /** Returns how many bytes of its owner's quota a record takes. */
+    public static long cost(String key, int valueBytes) {
+        return 3L * key.length() + valueBytes + OVERHEAD_BYTES;
+    }
+}

@@ -11,7 +11,7 @@ public interface Store {
 
     /**
      * Returns whether every member has a store (feature level 5). Features that need the store are advertised only
-     * while this is true. Costs one volatile read.
+     * while this is true.
      */
     boolean isAvailable();
 

@@ -23,6 +23,11 @@ public final class StoreException extends RuntimeException {
         this.reason = reason;
     }
 
+    /** Returns the failure of a query that names a record which the archive lacks. */
+    public static StoreException unknownId() {
+        return new StoreException(Reason.NOT_FOUND, "the archive has no record with this ID");
+    }
+
     public Reason reason() {
         return reason;
     }

@@ -13,6 +13,8 @@ public interface StoreWrite {
     /** The maximum encoded size of the operations of one write. It leaves room for table writes in one command. */
     int MAX_BYTES = 480 << 10;
 
+    int MAX_OPERATIONS = 10_000;
+
     StoreWrite add(StoreOperation operation);
 
     /**

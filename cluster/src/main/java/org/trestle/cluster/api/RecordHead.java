@@ -16,6 +16,7 @@ public final class RecordHead {
     public static final String KEY = "head";
     public static final int SEED_BYTES = 32;
 
+    private static final long FORK_DISTANCE = 1L << 32;
     private static final int ROW_BYTES = SEED_BYTES + 2 * Long.BYTES;
 
     private final byte[] seed;
@@ -48,7 +49,22 @@ public final class RecordHead {
         return seed;
     }
 
-    /** Returns the sequence number of the last record. Records are numbered consecutively from 1. */
+    /** Identifies the sequence. Two heads with the same history agree on all records that both have reached. */
+    public long history() {
+        return ByteBuffer.wrap(seed).getLong(SEED_BYTES - Long.BYTES);
+    }
+
+    /**
+     * Returns the head with which a node continues when it leaves its cluster. Its numbers are far beyond those that the
+     * node may still apply before it has left.
+     */
+    public RecordHead fork(long history) {
+        byte[] forked = seed.clone();
+        ByteBuffer.wrap(forked).putLong(SEED_BYTES - Long.BYTES, history);
+        return new RecordHead(forked, sequence + FORK_DISTANCE, time);
+    }
+
+    /** Returns the sequence number of the last record. The first has number 1. */
     public long sequence() {
         return sequence;
     }

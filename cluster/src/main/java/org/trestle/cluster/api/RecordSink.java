@@ -26,6 +26,12 @@ public interface RecordSink {
      */
     default void headReplaced(@Nullable RecordHead head) {}
 
+    /**
+     * Reports that this node is about to leave its cluster, and that it keeps the records up to {@code current} under the
+     * head {@code next} if it does. May block.
+     */
+    default void forking(RecordHead current, RecordHead next) throws IOException {}
+
     /** Returns false while {@link #flush} would fail, so that the log is kept. Thread-safe. */
     default boolean allowsSnapshot() {
         return true;

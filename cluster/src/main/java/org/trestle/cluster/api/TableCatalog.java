@@ -24,6 +24,7 @@ public final class TableCatalog {
             Map.entry("alarms-told", LIVE_STATE),
             Map.entry(".migrations", DURABLE_STATE),
             Map.entry("settings", CONFIGURATION),
+            Map.entry("store-limits", CONFIGURATION),
             Map.entry("domains", CONFIGURATION),
             Map.entry("older-api", CONFIGURATION),
 

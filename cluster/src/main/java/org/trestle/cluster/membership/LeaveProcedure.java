@@ -127,7 +127,7 @@ final class LeaveProcedure {
                     }
                     DurableFiles.deleteTree(directories.left);
                     DurableFiles.deleteTree(directories.next);
-                    copy.save(host.tables(), host.tableNames());
+                    copy.save(host.tables(), host.tableNames(), host.forkRecords());
                     journal.write(new MembershipJournal.Entry(MembershipJournal.Kind.LEAVE, BEGUN, facts));
                 })
                 .then("leave: hand over", "", () -> skipNotification ? nothing() : transferLeadership(progress))

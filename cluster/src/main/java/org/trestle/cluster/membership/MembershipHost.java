@@ -1,5 +1,6 @@
 package org.trestle.cluster.membership;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -11,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.RecordHead;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.log.LogEngine;
 import org.trestle.cluster.log.ReplicatedLog;
@@ -43,6 +45,11 @@ public interface MembershipHost {
 
     /** Returns the names of all non-empty tables. */
     Set<String> tableNames();
+
+    /** Returns the record head with which this node continues if it leaves, or null if there is none. May block. */
+    default @Nullable RecordHead forkRecords() throws IOException {
+        return null;
+    }
 
     /** Returns the log of the current membership. Its methods fail while no membership is open. */
     ReplicatedLog log();

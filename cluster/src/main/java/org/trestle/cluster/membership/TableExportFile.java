@@ -13,6 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.RecordHead;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.disk.DurableFiles;
@@ -42,13 +43,14 @@ final class TableExportFile {
         file = data.resolve("join").resolve("tables");
     }
 
-    void save(Tables tables, Iterable<String> names) throws IOException {
+    /** @param head replaces the table of the record head, whose other rows concern only the cluster that is left */
+    void save(Tables tables, Iterable<String> names, @Nullable RecordHead head) throws IOException {
         DurableFiles.write(
                 file,
                 to -> FORMAT.write(to, out -> {
                     out.writeInt(MAGIC);
                     for (String table : names) {
-                        for (Row row : table.equals(MembershipRows.TABLE) ? List.<Row>of() : tables.rows(table)) {
+                        for (Row row : exported(tables, table, head)) {
                             out.writeBoolean(true);
                             out.writeUTF(row.table());
                             out.writeUTF(row.key());
@@ -57,6 +59,13 @@ final class TableExportFile {
                     }
                     out.writeBoolean(false);
                 }));
+    }
+
+    private static List<Row> exported(Tables tables, String table, @Nullable RecordHead head) {
+        if (table.equals(RecordHead.TABLE)) {
+            return head == null ? List.of() : List.of(new Row(table, RecordHead.KEY, head.encode(), 0));
+        }
+        return table.equals(MembershipRows.TABLE) ? List.of() : tables.rows(table);
     }
 
     boolean exists() {
@@ -109,13 +118,13 @@ final class TableExportFile {
                 return CompletableFuture.completedFuture(null);
             }
             try {
-                return tables.commit(chunk()).thenComposeAsync(outcome -> into(tables));
+                return tables.commit(chunk(tables)).thenComposeAsync(outcome -> into(tables));
             } catch (IOException damaged) {
                 return CompletableFuture.failedFuture(damaged);
             }
         }
 
-        private Change chunk() throws IOException {
+        private Change chunk(Tables tables) throws IOException {
             Change.Builder change = Change.of();
             int bytes = 0;
             for (int rows = 0; next != null && rows < CHUNK_ROWS; rows++) {
@@ -123,10 +132,19 @@ final class TableExportFile {
                 if (rows > 0 && bytes > CHUNK_BYTES) {
                     break;
                 }
-                change.put(next.table(), next.key(), next.value());
+                if (!isRestoredHead(tables, next)) {
+                    change.put(next.table(), next.key(), next.value());
+                }
                 next = read();
             }
             return change.build();
+        }
+
+        /** An import that is repeated after a crash must not move the record head back. */
+        private static boolean isRestoredHead(Tables tables, Row row) {
+            RecordHead exported = row.table().equals(RecordHead.TABLE) ? RecordHead.of(row) : null;
+            RecordHead current = exported == null ? null : RecordHead.of(tables.get(row.table(), row.key()));
+            return exported != null && current != null && current.history() == exported.history();
         }
     }
 }

@@ -2,6 +2,7 @@ package org.trestle.cluster.node;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.EventLoop;
+import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
 import java.time.Duration;
@@ -22,6 +23,7 @@ import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.RecordHead;
 import org.trestle.cluster.api.RecordSink;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
@@ -193,6 +195,11 @@ final class NodeHost implements MembershipHost {
     @Override
     public Set<String> tableNames() {
         return components.state().tableNames();
+    }
+
+    @Override
+    public @Nullable RecordHead forkRecords() throws IOException {
+        return components.state().forkRecords(random.nextLong());
     }
 
     @Override

@@ -24,6 +24,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.RecordHead;
 import org.trestle.cluster.api.RecordSink;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StandbyAssignment.Standby;
@@ -188,6 +189,20 @@ public final class ClusterState implements StateMachine {
     /** Sets the receiver of the records that the log carries. Call before the log is opened. */
     public void recordSink(RecordSink sink) {
         records.sink(sink);
+    }
+
+    /** Returns the head with which this node continues if it leaves its cluster, or null if there is none. May block. */
+    public @Nullable RecordHead forkRecords(long history) throws IOException {
+        RecordHead current;
+        synchronized (applying) {
+            current = RecordHead.of(tables.table(RecordHead.TABLE).get(RecordHead.KEY));
+        }
+        if (current == null) {
+            return null;
+        }
+        RecordHead next = current.fork(history);
+        records.sink().forking(current, next);
+        return next;
     }
 
     RecordSequencer records() {

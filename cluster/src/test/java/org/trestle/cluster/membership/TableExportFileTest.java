@@ -41,7 +41,7 @@ final class TableExportFileTest {
             Arrays.fill(value, (byte) size);
             put(before, BIG, "user@trestle.test/" + before.rows(BIG).size(), value);
         }
-        new TableExportFile(data).save(before, List.of(BIG, SMALL));
+        new TableExportFile(data).save(before, List.of(BIG, SMALL), null);
 
         LocalTables after = new LocalTables();
         new TableExportFile(data).restore(after).toCompletableFuture().join();
@@ -57,7 +57,7 @@ final class TableExportFileTest {
 
     @Test
     void emptyExportIsRestored() throws Exception {
-        new TableExportFile(data).save(new LocalTables(), List.of());
+        new TableExportFile(data).save(new LocalTables(), List.of(), null);
         LocalTables after = new LocalTables();
         new TableExportFile(data).restore(after).toCompletableFuture().join();
         assertEquals(0, after.names().size());

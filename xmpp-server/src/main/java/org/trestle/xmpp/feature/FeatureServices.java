@@ -6,6 +6,7 @@ import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.time.Timers;
+import org.trestle.store.Store;
 import org.trestle.xmpp.component.ComponentNames;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
@@ -21,11 +22,13 @@ import org.trestle.xmpp.policy.SessionLimits;
  * @param cluster its tables hold a feature's data. Data that belongs to an account goes into a table whose name starts
  *     with {@link Accounts#DATA_TABLE_PREFIX}, so that it is deleted atomically with the account. Its directory lists all
  *     sessions of an account, and unbinding one from any node closes its stream
+ * @param store holds archives and keyed records, which are too large for the tables
  * @param services the external services that are announced to clients and components
  * @param accounts looks up accounts and reports their deletion
  */
 public record FeatureServices(
         Cluster cluster,
+        Store store,
         Accounts accounts,
         CallBridges callBridges,
         LocalDomains domains,

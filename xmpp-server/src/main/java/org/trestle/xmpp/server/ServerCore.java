@@ -17,6 +17,7 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.time.Timers;
+import org.trestle.store.Store;
 import org.trestle.xmpp.component.ComponentNames;
 import org.trestle.xmpp.component.Components;
 import org.trestle.xmpp.endpoint.Endpoint;
@@ -74,6 +75,7 @@ final class ServerCore {
      */
     record Dependencies(
             Cluster cluster,
+            Store store,
             SaslMechanisms mechanisms,
             Accounts accounts,
             CallBridges callBridges,
@@ -88,6 +90,7 @@ final class ServerCore {
         /** Uses no external services and no login listener. */
         Dependencies(
                 Cluster cluster,
+                Store store,
                 SaslMechanisms mechanisms,
                 Accounts accounts,
                 CallBridges callBridges,
@@ -98,6 +101,7 @@ final class ServerCore {
                 MeterRegistry registry) {
             this(
                     cluster,
+                    store,
                     mechanisms,
                     accounts,
                     callBridges,
@@ -150,6 +154,7 @@ final class ServerCore {
         connected = () -> names.connected(cluster.directory());
         FeatureServices services = new FeatureServices(
                 cluster,
+                dependencies.store(),
                 dependencies.accounts(),
                 dependencies.callBridges(),
                 domains,

@@ -27,6 +27,7 @@ import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
 import org.trestle.net.peer.ConnectionPeer;
+import org.trestle.store.Store;
 import org.trestle.xmpp.component.Components;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.jid.DomainJid;
@@ -107,6 +108,7 @@ public final class XmppServer {
     public static CompletionStage<XmppServer> open(
             XmppSettings settings,
             Cluster cluster,
+            Store store,
             SaslMechanisms mechanisms,
             Accounts accounts,
             CallBridges callBridges,
@@ -116,6 +118,7 @@ public final class XmppServer {
         XmppServer server = new XmppServer(
                 new ServerCore.Dependencies(
                         cluster,
+                        store,
                         mechanisms,
                         accounts,
                         callBridges,

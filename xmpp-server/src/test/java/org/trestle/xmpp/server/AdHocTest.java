@@ -58,6 +58,7 @@ final class AdHocTest {
         TestCluster.Node node = cluster.node(0);
         FeatureServices site = new FeatureServices(
                 node,
+                node.store,
                 node.accounts,
                 node.callBridges,
                 new LocalDomains(node.tables, List::of),

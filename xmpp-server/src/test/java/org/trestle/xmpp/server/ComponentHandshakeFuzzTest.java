@@ -54,6 +54,7 @@ final class ComponentHandshakeFuzzTest {
         server = XmppServer.open(
                         settings,
                         node,
+                        node.store,
                         new NoMechanisms(),
                         node.accounts,
                         node.callBridges,

@@ -107,6 +107,7 @@ abstract class RealServers {
         return XmppServer.open(
                         settings,
                         node,
+                        node.store,
                         mechanisms(),
                         node.accounts,
                         node.callBridges,

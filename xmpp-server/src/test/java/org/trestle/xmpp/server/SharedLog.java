@@ -15,6 +15,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.RecordSink;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.log.ReplicatedLog;
@@ -40,9 +41,10 @@ final class SharedLog {
     private boolean applying;
     private final List<Waiting> waiting = new ArrayList<>();
 
-    ClusterState join(NodeId node) {
+    ClusterState join(NodeId node, RecordSink records) {
         synchronized (lock) {
             ClusterState state = new ClusterState();
+            state.recordSink(records);
             states.put(node, state);
             applied.put(node, 0);
             catchUp(node);

@@ -132,6 +132,7 @@ final class StreamErrorsTest {
         return XmppServer.open(
                         settings,
                         node,
+                        node.store,
                         new AcceptAllMechanisms(),
                         node.accounts,
                         node.callBridges,

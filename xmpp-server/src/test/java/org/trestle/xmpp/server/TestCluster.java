@@ -55,6 +55,8 @@ import org.trestle.cluster.state.NodeCommands;
 import org.trestle.cluster.state.StandbySelector;
 import org.trestle.cluster.state.StateDirectory;
 import org.trestle.cluster.state.StateTables;
+import org.trestle.store.replica.ReplicatedStore;
+import org.trestle.store.replica.StoreFeed;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.DomainJid;
@@ -144,6 +146,9 @@ final class TestCluster implements AutoCloseable {
      */
     void settle() throws Exception {
         for (int hop = 0; hop < HOPS; hop++) {
+            for (Node node : nodes) {
+                node.records.drained().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            }
             for (EventLoopGroup group : List.of(loops, busLoops)) {
                 for (EventExecutor loop : group) {
                     loop.submit(() -> {}).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
@@ -196,6 +201,8 @@ final class TestCluster implements AutoCloseable {
     public void close() throws Exception {
         for (Node node : nodes) {
             node.core.close("the test is over", false);
+            node.store.close();
+            node.records.close();
         }
         derivation.close();
         busLoops.shutdownGracefully(0, 1, TimeUnit.SECONDS).get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
@@ -218,6 +225,8 @@ final class TestCluster implements AutoCloseable {
         final Map<String, Function<byte[], CompletionStage<byte[]>>> answers = new ConcurrentHashMap<>();
         final CallBridges callBridges;
         final Accounts accounts;
+        final StoreFeed records = new StoreFeed(null);
+        final ReplicatedStore store;
         final ServerCore core;
         final SimpleMeterRegistry registry = new SimpleMeterRegistry();
         final long epoch;
@@ -238,7 +247,7 @@ final class TestCluster implements AutoCloseable {
         private Node(int index, SessionLimits limits) throws Exception {
             super(new NodeId("00000000000000a" + (index + 1)), List.of(busLoops.next(), busLoops.next()), frames);
             end = log.end(id);
-            state = log.join(id);
+            state = log.join(id, records);
             ApplyBarrier others = log::everywhere;
             tables = new StateTables(state, () -> end, others).declaredOnly();
             directory = new StateDirectory(state, () -> end, () -> id, others);
@@ -250,8 +259,11 @@ final class TestCluster implements AutoCloseable {
             key.ensure().toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
             callBridges = new TableCallBridges(tables, new SecureRandom());
             accounts = new TableAccounts(tables, derivation, timers::now);
+            // Its periodic work is not started, because tests that advance the clock count log entries.
+            store = new ReplicatedStore(records, this, timers, registry);
             core = new ServerCore(new ServerCore.Dependencies(
                     this,
+                    store,
                     new NoMechanisms(),
                     accounts,
                     callBridges,

@@ -1,0 +1,93 @@
+package org.trestle.store.codec;
+
+import org.trestle.store.ArchiveEntry;
+import org.trestle.store.StoreOperation;
+
+/**
+ * Encodes an operation for the log, the store's files and backups. The numeric codes must never change, and a new kind
+ * of operation needs a new feature level.
+ */
+public final class OperationCodec {
+    private static final int APPEND = 1;
+    private static final int IMPORT = 2;
+    private static final int REPLACE = 3;
+    private static final int REMOVE = 4;
+    private static final int TRIM = 5;
+    private static final int EXPIRE = 6;
+    private static final int PUT = 7;
+    private static final int DELETE = 8;
+    private static final int DELETE_OWNER = 9;
+    private static final int CLEAR = 10;
+    private static final int NOTICE = 11;
+
+    /** Room for the names in a typical operation. */
+    private static final int HEADER_BYTES = 192;
+
+    private OperationCodec() {}
+
+    public static byte[] encode(StoreOperation operation) {
+        StoreEncoder out = new StoreEncoder(
+                HEADER_BYTES + (operation instanceof StoreOperation.Append append ? append.payload().length : 0));
+        if (operation instanceof StoreOperation.Append append) {
+            out.number(APPEND)
+                    .list(append.entries(), entry -> entry(out, entry))
+                    .bytes(append.payload());
+        } else if (operation instanceof StoreOperation.Import imported) {
+            entry(out.number(IMPORT), imported.entry());
+            out.text(imported.id()).number(imported.time()).bytes(imported.payload());
+        } else if (operation instanceof StoreOperation.Replace replace) {
+            out.number(REPLACE).archive(replace.archive()).text(replace.id()).bytes(replace.payload());
+        } else if (operation instanceof StoreOperation.Remove remove) {
+            out.number(REMOVE).archive(remove.archive()).text(remove.id());
+        } else if (operation instanceof StoreOperation.Trim trim) {
+            out.number(TRIM).archive(trim.archive()).number(trim.time()).number(trim.sequence());
+        } else if (operation instanceof StoreOperation.Expire expire) {
+            out.number(EXPIRE).number(expire.before());
+        } else if (operation instanceof StoreOperation.Put put) {
+            out.number(PUT).text(put.owner()).text(put.key()).bytes(put.value());
+        } else if (operation instanceof StoreOperation.Delete delete) {
+            out.number(DELETE).text(delete.owner()).text(delete.key()).flag(delete.prefix());
+        } else if (operation instanceof StoreOperation.DeleteOwner delete) {
+            out.number(DELETE_OWNER).text(delete.owner());
+        } else if (operation instanceof StoreOperation.Notice notice) {
+            out.number(NOTICE).text(notice.topic()).bytes(notice.payload());
+        } else {
+            out.number(CLEAR);
+        }
+        return out.toBytes();
+    }
+
+    /** Throws {@link IllegalArgumentException} for input that {@link #encode} cannot have written. */
+    public static StoreOperation decode(byte[] encoded) {
+        StoreDecoder in = new StoreDecoder(encoded);
+        int kind = (int) in.number();
+        return in.end(
+                switch (kind) {
+                    case APPEND -> new StoreOperation.Append(in.list(() -> entry(in)), in.bytes());
+                    case IMPORT -> new StoreOperation.Import(entry(in), in.text(), in.number(), in.bytes());
+                    case REPLACE -> new StoreOperation.Replace(in.archive(), in.text(), in.bytes());
+                    case REMOVE -> new StoreOperation.Remove(in.archive(), in.text());
+                    case TRIM -> new StoreOperation.Trim(in.archive(), in.number(), in.number());
+                    case EXPIRE -> new StoreOperation.Expire(in.number());
+                    case PUT -> new StoreOperation.Put(in.text(), in.text(), in.bytes());
+                    case DELETE -> new StoreOperation.Delete(in.text(), in.text(), in.flag());
+                    case DELETE_OWNER -> new StoreOperation.DeleteOwner(in.text());
+                    case CLEAR -> new StoreOperation.Clear();
+                    case NOTICE -> new StoreOperation.Notice(in.text(), in.bytes());
+                    default -> throw new IllegalArgumentException("unknown kind of operation " + kind);
+                });
+    }
+
+    /** Returns whether the encoded operation is a {@link StoreOperation.Clear}, without decoding it. */
+    public static boolean isClear(byte[] encoded) {
+        return encoded.length > 0 && encoded[0] == CLEAR;
+    }
+
+    private static void entry(StoreEncoder out, ArchiveEntry entry) {
+        out.archive(entry.archive()).text(entry.peer());
+    }
+
+    private static ArchiveEntry entry(StoreDecoder in) {
+        return new ArchiveEntry(in.archive(), in.text());
+    }
+}

@@ -1,0 +1,82 @@
+package org.trestle.store.codec;
+
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.store.ArchiveName;
+
+/**
+ * Reads the fields that {@link StoreEncoder} wrote. Malformed input causes an {@link IllegalArgumentException}, and no
+ * length in it is trusted.
+ */
+public final class StoreDecoder {
+    private final byte[] input;
+    private int position;
+
+    public StoreDecoder(byte[] input) {
+        this.input = input;
+    }
+
+    public long number() {
+        long value = 0;
+        for (int shift = 0; shift < Long.SIZE && position < input.length; shift += 7) {
+            byte next = input[position++];
+            value |= (next & 0x7FL) << shift;
+            if (next >= 0) {
+                return value;
+            }
+        }
+        throw new IllegalArgumentException("a number is truncated or too long");
+    }
+
+    public boolean flag() {
+        return number() != 0;
+    }
+
+    public byte[] bytes() {
+        int length = length();
+        position += length;
+        return Arrays.copyOfRange(input, position - length, position);
+    }
+
+    public String text() {
+        int length = length();
+        position += length;
+        return new String(input, position - length, length, StandardCharsets.UTF_8);
+    }
+
+    public @Nullable String optionalText() {
+        return flag() ? text() : null;
+    }
+
+    public ArchiveName archive() {
+        return new ArchiveName(text(), text());
+    }
+
+    public <T> List<T> list(Supplier<T> reader) {
+        List<T> items = new ArrayList<>();
+        for (int left = length(); left > 0; left--) {
+            items.add(reader.get());
+        }
+        return items;
+    }
+
+    /** Verifies that the whole input has been read, and returns {@code value}. */
+    public <T> T end(T value) {
+        if (position != input.length) {
+            throw new IllegalArgumentException((input.length - position) + " unexpected bytes at the end");
+        }
+        return value;
+    }
+
+    private int length() {
+        long length = number();
+        if (length < 0 || length > input.length - position) {
+            throw new IllegalArgumentException("a field is longer than the input");
+        }
+        return (int) length;
+    }
+}

@@ -1,0 +1,197 @@
+package org.trestle.store.replica;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.RecordHead;
+import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.time.Timers;
+import org.trestle.store.ArchivePage;
+import org.trestle.store.ArchiveQuery;
+import org.trestle.store.KeyQuery;
+import org.trestle.store.KeyedPage;
+import org.trestle.store.Store;
+import org.trestle.store.StoreException;
+import org.trestle.store.StoreListener;
+import org.trestle.store.StoreWrite;
+
+/**
+ * The store of one node. It writes through the Raft log and reads from its own copy, or from another node's while its own
+ * is incomplete or has failed. Thread-safe.
+ */
+public final class ReplicatedStore implements Store, AutoCloseable {
+    private final StoreFeed feed;
+    private final StoreWorker worker;
+    private final Cluster cluster;
+    private final Timers timers;
+    private final StoreRpc rpc;
+    private final StoreAdmission admission;
+    private final StoreCatchUp catchUp;
+    private final StoreMaintenance maintenance;
+    private final StoreMeters meters;
+    private final Subscription limitChanges;
+
+    /** @param feed the record sink of the cluster's state machine, which the caller closes after the cluster */
+    public ReplicatedStore(StoreFeed feed, Cluster cluster, Timers timers, MeterRegistry registry) {
+        this.feed = feed;
+        this.worker = feed.worker;
+        this.cluster = cluster;
+        this.timers = timers;
+        rpc = new StoreRpc(cluster, worker);
+        admission = new StoreAdmission(cluster, worker::health);
+        catchUp = new StoreCatchUp(worker, rpc, timers);
+        meters = new StoreMeters(worker, registry);
+        maintenance = new StoreMaintenance(
+                this, cluster, worker, admission, timers, new TaskMonitor("store-maintenance", registry));
+        limitChanges = cluster.tables().watch(StoreLimits.TABLE, (before, after) -> maintenance.limitsChanged());
+    }
+
+    /** Starts catching up and the periodic work. */
+    public ReplicatedStore start() {
+        worker.onHealthChanged(catchUp::start);
+        catchUp.start();
+        maintenance.start();
+        return this;
+    }
+
+    @Override
+    public boolean isAvailable() {
+        return cluster.level() >= Cluster.RESOURCE_LIMITS;
+    }
+
+    @Override
+    public StoreWrite write() {
+        return new LogWrite(this);
+    }
+
+    @Override
+    public Subscription listen(StoreListener listener) {
+        return feed.listen(listener);
+    }
+
+    @Override
+    public CompletionStage<ArchivePage> query(ArchiveQuery query) {
+        RecordHead head = head();
+        if (head != null) {
+            return readAnywhere(head, copy -> copy.completeEngine().query(query), at -> rpc.query(at, query));
+        }
+        boolean namesRecord = query.afterId() != null
+                || query.beforeId() != null
+                || query.pageAfter() != null
+                || query.pageBefore() != null
+                || !query.ids().isEmpty();
+        return namesRecord
+                ? CompletableFuture.failedFuture(StoreException.unknownId())
+                : CompletableFuture.completedFuture(new ArchivePage(List.of(), true, 0));
+    }
+
+    @Override
+    public CompletionStage<KeyedPage> read(KeyQuery query) {
+        // The version is read before the head, so the records are at least as new as the version.
+        long version = OwnerVersions.current(cluster.tables(), query.owner());
+        RecordHead head = head();
+        if (head == null) {
+            return CompletableFuture.completedFuture(new KeyedPage(query.owner(), version, 0, List.of(), true));
+        }
+        return readAnywhere(head, copy -> copy.completeEngine().read(query), at -> rpc.read(at, query))
+                .thenApply(page ->
+                        new KeyedPage(page.owner(), version, page.ownerBytes(), page.records(), page.complete()));
+    }
+
+    private <T> CompletionStage<T> readAnywhere(
+            RecordHead head, StoreTask<T> local, Function<RecordHead, CompletionStage<T>> remote) {
+        return meters.timeRead(
+                worker.submit(head.history(), head.sequence(), local).exceptionallyCompose(failure -> {
+                    // A complete copy that is merely busy does not pass its load on to the others.
+                    if (StoreRpc.isNotFound(failure) || (worker.health().isComplete() && worker.isBusy())) {
+                        return CompletableFuture.failedFuture(failure);
+                    }
+                    meters.forwarded();
+                    return remote.apply(head);
+                }));
+    }
+
+    /**
+     * Runs a task on this node's own copy, after it has applied what the node has applied. Completes with {@code empty} if
+     * the cluster has never stored anything.
+     */
+    public <T> CompletionStage<T> locally(StoreTask<T> task, T empty) {
+        RecordHead head = head();
+        return head == null
+                ? CompletableFuture.completedFuture(empty)
+                : worker.submit(head.history(), head.sequence(), task);
+    }
+
+    /** Returns the end of the operations that this node has applied, or null if the cluster has never stored anything. */
+    public @Nullable RecordHead head() {
+        return RecordHead.of(cluster.tables().get(RecordHead.TABLE, RecordHead.KEY));
+    }
+
+    public StoreHealth health() {
+        return worker.health();
+    }
+
+    /** Asks a member for the condition of its copy. Fails if the member is unreachable or has no store. */
+    public CompletionStage<StoreHealth> health(NodeId member) {
+        return member.equals(cluster.self()) ? CompletableFuture.completedFuture(health()) : rpc.health(member);
+    }
+
+    /** Returns whether this node's copy is incomplete or damaged, and no reachable node can supply what it lacks. */
+    public boolean isStalled() {
+        return catchUp.isStalled();
+    }
+
+    /** Returns whether a majority of the members has room for more data. */
+    public boolean admits() {
+        return admission.admits();
+    }
+
+    public StoreLimits limits() {
+        return admission.limits();
+    }
+
+    /** Discards this node's copy and fetches it again. Fails without a change unless another node has a complete one. */
+    public CompletionStage<Boolean> rebuild() {
+        RecordHead head = head();
+        return head == null ? CompletableFuture.completedFuture(false) : catchUp.rebuild(head);
+    }
+
+    /** Makes this node's copy count as complete with the records that it has and can read. */
+    public CompletionStage<Boolean> acceptLoss() {
+        StoreTask<Boolean> accept = copy -> {
+            copy.acceptLoss();
+            return true;
+        };
+        // The first run repairs a damaged file. The gaps between its records and the queued ones appear only
+        // afterwards.
+        return locally(accept, false).thenCompose(repaired -> locally(accept, false));
+    }
+
+    Tables tables() {
+        return cluster.tables();
+    }
+
+    long now() {
+        return Math.max(0, timers.now().toEpochMilli());
+    }
+
+    StoreException refused(StoreException.Reason reason, String message) {
+        meters.refused(reason);
+        return new StoreException(reason, message);
+    }
+
+    @Override
+    public void close() {
+        limitChanges.close();
+        maintenance.close();
+        catchUp.close();
+        admission.close();
+    }
+}

@@ -1,0 +1,96 @@
+package org.trestle.store.replica;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.RecordHead;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.Tables;
+
+/**
+ * Decides whether the store may grow. A member without room says so in a replicated row, and additions are refused unless
+ * a majority has room. Nothing that was acknowledged is ever deleted to make room. Thread-safe.
+ */
+final class StoreAdmission implements AutoCloseable {
+    private static final String NO_ROOM = "no-room/";
+
+    private final Cluster cluster;
+    private final Tables tables;
+    private final Supplier<StoreHealth> health;
+    private final List<Subscription> subscriptions;
+    private volatile StoreLimits limits;
+    private volatile boolean anyMemberLacksRoom;
+
+    StoreAdmission(Cluster cluster, Supplier<StoreHealth> health) {
+        this.cluster = cluster;
+        this.tables = cluster.tables();
+        this.health = health;
+        this.limits = StoreLimits.DEFAULT;
+        subscriptions = List.of(
+                tables.watch(StoreLimits.TABLE, (before, after) -> refresh()),
+                tables.watch(RecordHead.TABLE, (before, after) -> {
+                    if (before == null || after == null) {
+                        refresh();
+                    }
+                }));
+        refresh();
+    }
+
+    private void refresh() {
+        synchronized (this) {
+            limits = StoreLimits.of(tables);
+            anyMemberLacksRoom = !tables.rows(RecordHead.TABLE, NO_ROOM).isEmpty();
+        }
+    }
+
+    StoreLimits limits() {
+        return limits;
+    }
+
+    boolean admits() {
+        boolean hasRoom = limits.hasRoom(health.get());
+        if (hasRoom && !anyMemberLacksRoom) {
+            return true;
+        }
+        ClusterStatus status = cluster.status();
+        long withRoom = status.peers().stream()
+                .filter(peer -> peer.id().equals(status.self())
+                        ? hasRoom
+                        : tables.get(RecordHead.TABLE, NO_ROOM + peer.id()) == null)
+                .count();
+        return withRoom > status.peers().size() / 2;
+    }
+
+    /** Tells the other members whether this node has room, and deletes the rows of former members. */
+    CompletionStage<?> publish() {
+        boolean hasRoom = limits.hasRoom(health.get());
+        if (hasRoom && !anyMemberLacksRoom) {
+            return CompletableFuture.completedFuture(null);
+        }
+        String own = NO_ROOM + cluster.self();
+        List<String> members = cluster.status().peers().stream()
+                .map(peer -> NO_ROOM + peer.id())
+                .toList();
+        Change.Builder change = Change.of();
+        for (Row row : tables.rows(RecordHead.TABLE, NO_ROOM)) {
+            if (row.key().equals(own) ? hasRoom : !members.contains(row.key())) {
+                change.delete(RecordHead.TABLE, row.key());
+            }
+        }
+        if (!hasRoom && tables.get(RecordHead.TABLE, own) == null) {
+            change.put(RecordHead.TABLE, own, new byte[0]);
+        }
+        Change built = change.build();
+        return built.ops().isEmpty() ? CompletableFuture.completedFuture(null) : tables.commit(built);
+    }
+
+    @Override
+    public void close() {
+        subscriptions.forEach(Subscription::close);
+    }
+}

@@ -1,0 +1,130 @@
+package org.trestle.store.replica;
+
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.RecordHead;
+import org.trestle.cluster.time.Timers;
+import org.trestle.store.sqlite.OperationBatch;
+import org.trestle.store.sqlite.SequenceGap;
+
+/**
+ * Copies missed operations from other nodes, one batch at a time, while this node serves. Progress is saved with the data,
+ * so copying resumes after a restart. A damaged copy is replaced once another node has a complete one. Thread-safe.
+ */
+final class StoreCatchUp {
+    private static final Logger LOG = LoggerFactory.getLogger(StoreCatchUp.class);
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
+
+    /** The pause after a batch is the time that it took divided by this number, which leaves room for clients. */
+    private static final int PAUSE_DIVISOR = 3;
+
+    private final StoreWorker worker;
+    private final StoreRpc rpc;
+    private final Timers timers;
+    private final AtomicBoolean active = new AtomicBoolean();
+    private volatile boolean stalled;
+    private volatile boolean closed;
+
+    StoreCatchUp(StoreWorker worker, StoreRpc rpc, Timers timers) {
+        this.worker = worker;
+        this.rpc = rpc;
+        this.timers = timers;
+    }
+
+    /** Returns whether the latest attempt found no node that could supply what this node lacks. */
+    boolean isStalled() {
+        return stalled && isNeeded();
+    }
+
+    private boolean isNeeded() {
+        StoreHealth.State state = worker.health().state();
+        return state == StoreHealth.State.CATCHING_UP || state == StoreHealth.State.DAMAGED;
+    }
+
+    /** Starts copying if that is needed and not in progress. */
+    void start() {
+        if (!closed && isNeeded() && active.compareAndSet(false, true)) {
+            LOG.info("the store of this node is incomplete; other nodes answer its reads while it catches up");
+            step();
+        }
+    }
+
+    private void step() {
+        RecordHead head = worker.received();
+        if (closed || !isNeeded()) {
+            if (worker.health().isComplete()) {
+                LOG.info("the store of this node is complete");
+            }
+            stalled = false;
+            active.set(false);
+            start();
+            return;
+        }
+        if (head == null) {
+            timers.after(RETRY_DELAY, this::step);
+            return;
+        }
+        long started = timers.nanos();
+        CompletionStage<Boolean> progressed =
+                worker.health().state() == StoreHealth.State.DAMAGED ? rebuild(head) : copyBatch(head);
+        progressed.whenComplete((copied, failure) -> {
+            stalled = failure != null;
+            Duration pause =
+                    stalled || !copied ? RETRY_DELAY : Duration.ofNanos((timers.nanos() - started) / PAUSE_DIVISOR);
+            timers.after(pause, this::step);
+        });
+    }
+
+    /** Completes with false if there is no gap, and the copy only has to finish by itself. */
+    private CompletionStage<Boolean> copyBatch(RecordHead head) {
+        return worker.submit(
+                        head.history(),
+                        0,
+                        copy -> Optional.ofNullable(copy.engine().firstGap()))
+                .thenCompose(gap -> gap.isEmpty()
+                        ? CompletableFuture.completedFuture(false)
+                        : rpc.copy(head.history(), gap.get())
+                                .thenCompose(batch ->
+                                        worker.submit(head.history(), 0, copy -> store(copy, gap.get(), batch))));
+    }
+
+    private static boolean store(LocalCopy copy, SequenceGap gap, OperationBatch batch) {
+        if (!gap.equals(copy.engine().firstGap())) {
+            return true; // The file was replaced, or the log has supplied these operations.
+        }
+        if (batch.forgottenThrough() > gap.since()) {
+            LOG.warn("this node was absent for longer than deletions are remembered; it copies the whole store");
+            copy.restartEmpty();
+        } else {
+            copy.fill(gap.after(), batch);
+        }
+        return true;
+    }
+
+    /** Discards this node's copy if another node has a complete one, and fails otherwise. */
+    CompletionStage<Boolean> rebuild(RecordHead head) {
+        CompletionStage<Boolean> found = CompletableFuture.completedFuture(false);
+        for (NodeId peer : rpc.peers()) {
+            found = found.thenCombine(
+                    rpc.health(peer).handle((health, failure) -> failure == null && health.isComplete()),
+                    Boolean::logicalOr);
+        }
+        return found.thenCompose(complete -> complete
+                ? worker.submit(head.history(), 0, copy -> {
+                    LOG.warn("the store of this node is rebuilt from the other nodes");
+                    copy.restartEmpty();
+                    return true;
+                })
+                : CompletableFuture.failedFuture(StoreRpc.noCopy()));
+    }
+
+    void close() {
+        closed = true;
+    }
+}

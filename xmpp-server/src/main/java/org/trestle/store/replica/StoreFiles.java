@@ -1,0 +1,151 @@
+package org.trestle.store.replica;
+
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardCopyOption;
+import java.nio.file.attribute.PosixFilePermissions;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.RecordHead;
+import org.trestle.cluster.disk.DurableFiles;
+import org.trestle.store.sqlite.SqliteEngine;
+
+/**
+ * The directory of the store. A file is named after the {@linkplain RecordHead#history history} that it holds, so a node
+ * that joins another cluster starts a new file, and finds its previous one again if the join is rolled back.
+ */
+final class StoreFiles {
+    /** How long the file of another history is kept after its last change. */
+    static final Duration FORMER_FILE_RETENTION = Duration.ofDays(7);
+
+    private static final String DATABASE = ".db";
+    private static final String DAMAGED = ".damaged";
+    private static final String FORK = ".fork";
+
+    /** The suffixes of SQLite's files. The write-ahead log comes first, so that it never outlives its database. */
+    private static final List<String> PARTS = List.of("-wal", "");
+
+    private final @Nullable Path directory;
+
+    /** @param directory null for a store in memory */
+    StoreFiles(@Nullable Path directory) {
+        this.directory = directory;
+    }
+
+    SqliteEngine open(RecordHead head) throws IOException, SQLException {
+        if (directory == null) {
+            return SqliteEngine.open(null, head.seed());
+        }
+        create(directory);
+        Path file = file(directory, head.history(), DATABASE);
+        Path fork = file(directory, head.history(), FORK);
+        if (!Files.exists(fork)) {
+            return SqliteEngine.open(file, head.seed());
+        }
+        String[] fields = Files.readString(fork).trim().split(" ", -1);
+        if (!Files.exists(file)) {
+            move(file(directory, Long.parseLong(fields[0]), DATABASE), file);
+        }
+        SqliteEngine engine = SqliteEngine.open(file, head.seed());
+        try {
+            engine.skipTo(Long.parseLong(fields[1]));
+            engine.startAfter(Long.parseLong(fields[2]));
+            engine.commit();
+            DurableFiles.delete(fork);
+            return engine;
+        } catch (IOException | SQLException failure) {
+            engine.close();
+            throw failure;
+        }
+    }
+
+    /** Notes that the file of one history becomes that of {@code next} when that history is first opened. */
+    void noteFork(RecordHead current, RecordHead next) throws IOException {
+        if (directory != null) {
+            create(directory);
+            String fields = current.history() + " " + current.sequence() + " " + next.sequence() + "\n";
+            DurableFiles.write(file(directory, next.history(), FORK), fields.getBytes(StandardCharsets.US_ASCII));
+        }
+    }
+
+    /** Deletes the file of a history, which must be closed. */
+    void delete(long history) throws IOException {
+        if (directory != null) {
+            for (String part : PARTS) {
+                Files.deleteIfExists(file(directory, history, DATABASE + part));
+            }
+        }
+    }
+
+    /** Renames the closed file of a history, and returns its new path. It is kept until the store is complete again. */
+    @Nullable
+    Path setAside(long history) throws IOException {
+        if (directory == null) {
+            return null;
+        }
+        Path damaged = file(directory, history, DAMAGED);
+        Files.deleteIfExists(Path.of(damaged + "-wal"));
+        move(file(directory, history, DATABASE), damaged);
+        return damaged;
+    }
+
+    /** Deletes damaged files, and the files of other histories after {@link #FORMER_FILE_RETENTION}. */
+    void deleteObsolete(long history, Instant now) throws IOException {
+        if (directory == null) {
+            return;
+        }
+        String current = file(directory, history, "").toString();
+        try (Stream<Path> files = Files.list(directory)) {
+            for (Path file : files.toList()) {
+                boolean obsolete = file.toString().startsWith(current)
+                        ? file.toString().startsWith(current + DAMAGED)
+                        : file.getFileName().toString().matches("[0-9a-f]{16}\\.(db|damaged|fork)(-wal)?")
+                                && Files.getLastModifiedTime(file)
+                                        .toInstant()
+                                        .isBefore(now.minus(FORMER_FILE_RETENTION));
+                if (obsolete) {
+                    Files.delete(file);
+                }
+            }
+        }
+    }
+
+    /** Returns the free space of the store's file system in bytes. */
+    long freeBytes() {
+        if (directory == null) {
+            return Long.MAX_VALUE;
+        }
+        Path existing = Files.isDirectory(directory)
+                ? directory
+                : directory.toAbsolutePath().resolveSibling("");
+        return existing.toFile().getUsableSpace();
+    }
+
+    private static void create(Path directory) throws IOException {
+        if (!Files.isDirectory(directory)) {
+            Files.createDirectories(
+                    directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
+            DurableFiles.force(directory.toAbsolutePath().resolveSibling(""));
+        }
+    }
+
+    private static void move(Path from, Path to) throws IOException {
+        for (String part : PARTS) {
+            if (Files.exists(Path.of(from + part))) {
+                Files.move(Path.of(from + part), Path.of(to + part), StandardCopyOption.ATOMIC_MOVE);
+            }
+        }
+        DurableFiles.force(to.toAbsolutePath().resolveSibling(""));
+    }
+
+    private static Path file(Path directory, long history, String suffix) {
+        return directory.resolve(HexFormat.of().toHexDigits(history) + suffix);
+    }
+}

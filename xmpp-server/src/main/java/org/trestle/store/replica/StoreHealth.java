@@ -1,0 +1,53 @@
+package org.trestle.store.replica;
+
+import org.jspecify.annotations.Nullable;
+import org.trestle.store.codec.StoreDecoder;
+import org.trestle.store.codec.StoreEncoder;
+
+/**
+ * The condition of one node's copy of the store.
+ *
+ * @param writable false if the copy cannot record operations, because it has failed or because of its damage
+ * @param missing the number of operations that the copy has missed and must fetch from another node
+ * @param usedBytes the size of the data in the file
+ * @param freeBytes the free space of its file system
+ * @param problem why the copy is {@link State#FAILED} or {@link State#DAMAGED}
+ */
+public record StoreHealth(
+        State state,
+        boolean writable,
+        long missing,
+        long usedBytes,
+        long freeBytes,
+        @Nullable String problem) {
+
+    /** The names are part of the protocol between nodes. */
+    public enum State {
+        /** The copy reflects every operation that the node has applied. */
+        COMPLETE,
+        /** The copy lacks operations. Other nodes answer this node's reads meanwhile. */
+        CATCHING_UP,
+        /** The file cannot be opened or written, for example because the disk is full. The node keeps retrying. */
+        FAILED,
+        /** The file has wrong content. It is rebuilt as soon as another node has a complete copy. */
+        DAMAGED
+    }
+
+    public boolean isComplete() {
+        return state == State.COMPLETE;
+    }
+
+    void write(StoreEncoder out) {
+        out.text(state.name())
+                .flag(writable)
+                .number(missing)
+                .number(usedBytes)
+                .number(freeBytes)
+                .optionalText(problem);
+    }
+
+    static StoreHealth read(StoreDecoder in) {
+        State state = State.valueOf(in.text());
+        return new StoreHealth(state, in.flag(), in.number(), in.number(), in.number(), in.optionalText());
+    }
+}

@@ -1,0 +1,59 @@
+package org.trestle.store.replica;
+
+import java.util.concurrent.CompletionStage;
+import org.trestle.cluster.api.ByteFormat;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+
+/**
+ * The cluster-wide retention and quotas of the store.
+ *
+ * @param retentionDays archived records are deleted after this many days; 0 keeps them
+ * @param archiveBytes an archive above this size loses its oldest records
+ * @param keyedBytes writes that would take the keyed records of one owner above this size are refused
+ * @param totalBytes additions are refused while the store is above this size; 0 for no limit other than the disk
+ * @param reserveBytes additions are refused while less than this is free on the disk
+ */
+public record StoreLimits(int retentionDays, long archiveBytes, long keyedBytes, long totalBytes, long reserveBytes) {
+    public static final StoreLimits DEFAULT = new StoreLimits(0, 1L << 30, 16L << 20, 0, 512L << 20);
+
+    static final String TABLE = "store-limits";
+
+    private static final String KEY = "limits";
+    private static final ByteFormat FORMAT = new ByteFormat(1);
+
+    public StoreLimits {
+        if (retentionDays < 0 || archiveBytes <= 0 || keyedBytes <= 0 || totalBytes < 0 || reserveBytes < 0) {
+            throw new IllegalArgumentException("a quota must be positive, and no limit may be negative");
+        }
+    }
+
+    public static StoreLimits of(Tables tables) {
+        Row row = tables.get(TABLE, KEY);
+        return row == null
+                ? DEFAULT
+                : FORMAT.read(
+                        row.value(),
+                        in -> new StoreLimits(
+                                in.readInt(), in.readLong(), in.readLong(), in.readLong(), in.readLong()));
+    }
+
+    public CompletionStage<Tables.Outcome> save(Tables tables) {
+        byte[] value = FORMAT.write(out -> {
+            out.writeInt(retentionDays);
+            out.writeLong(archiveBytes);
+            out.writeLong(keyedBytes);
+            out.writeLong(totalBytes);
+            out.writeLong(reserveBytes);
+        });
+        return tables.commit(Change.of().put(TABLE, KEY, value).build());
+    }
+
+    /** Returns whether a copy in this condition can take more data. */
+    public boolean hasRoom(StoreHealth health) {
+        return health.writable()
+                && health.freeBytes() >= reserveBytes
+                && (totalBytes == 0 || health.usedBytes() < totalBytes);
+    }
+}

@@ -1,0 +1,198 @@
+package org.trestle.store.replica;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Function;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.RecordHead;
+import org.trestle.store.ArchivePage;
+import org.trestle.store.ArchiveQuery;
+import org.trestle.store.KeyQuery;
+import org.trestle.store.KeyedPage;
+import org.trestle.store.StoreException;
+import org.trestle.store.StoreException.Reason;
+import org.trestle.store.codec.QueryCodec;
+import org.trestle.store.codec.SequencedOperation;
+import org.trestle.store.codec.StoreDecoder;
+import org.trestle.store.codec.StoreEncoder;
+import org.trestle.store.sqlite.OperationBatch;
+import org.trestle.store.sqlite.SequenceGap;
+
+/**
+ * The requests between the nodes' stores: forwarded reads, batches of missed operations, and health. A request begins with
+ * the history and the last operation that the answer must reflect. A node never forwards such a request again.
+ */
+final class StoreRpc {
+    private static final String QUERY = "store-query";
+    private static final String READ = "store-read";
+    private static final String COPY = "store-copy";
+    private static final String HEALTH = "store-health";
+
+    private static final int COPY_BATCH_BYTES = 256 << 10;
+    private static final int OK = 0;
+    private static final int NOT_FOUND = 1;
+    private static final int UNAVAILABLE = 2;
+
+    private final Cluster cluster;
+    private final StoreWorker worker;
+    private final AtomicInteger rotation = new AtomicInteger();
+
+    StoreRpc(Cluster cluster, StoreWorker worker) {
+        this.cluster = cluster;
+        this.worker = worker;
+        serve(
+                QUERY,
+                in -> {
+                    ArchiveQuery query = QueryCodec.readArchiveQuery(in);
+                    return copy -> copy.completeEngine().query(query);
+                },
+                QueryCodec::writeArchivePage);
+        serve(
+                READ,
+                in -> {
+                    KeyQuery query = QueryCodec.readKeyQuery(in);
+                    return copy -> copy.completeEngine().read(query);
+                },
+                QueryCodec::writeKeyedPage);
+        serve(
+                COPY,
+                in -> {
+                    long after = in.number();
+                    long through = in.number();
+                    return copy -> copy.engine().scan(after, through, COPY_BATCH_BYTES);
+                },
+                StoreRpc::writeBatch);
+        cluster.rpc().register(HEALTH, request -> {
+            StoreEncoder out = new StoreEncoder(64);
+            worker.health().write(out);
+            return CompletableFuture.completedFuture(out.toBytes());
+        });
+    }
+
+    private <T> void serve(
+            String subject, Function<StoreDecoder, StoreTask<T>> parser, BiConsumer<StoreEncoder, T> writer) {
+        cluster.rpc().register(subject, request -> {
+            StoreDecoder in = new StoreDecoder(request);
+            return worker.submit(in.number(), in.number(), parser.apply(in)).handle((result, failure) -> {
+                StoreEncoder out = new StoreEncoder(4_096);
+                if (failure == null) {
+                    writer.accept(out.number(OK), result);
+                } else {
+                    out.number(isNotFound(failure) ? NOT_FOUND : UNAVAILABLE);
+                }
+                return out.toBytes();
+            });
+        });
+    }
+
+    static boolean isNotFound(Throwable failure) {
+        return Failures.cause(failure) instanceof StoreException known && known.reason() == Reason.NOT_FOUND;
+    }
+
+    CompletionStage<ArchivePage> query(RecordHead head, ArchiveQuery query) {
+        return askAny(
+                QUERY,
+                head.history(),
+                head.sequence(),
+                out -> QueryCodec.writeArchiveQuery(out, query),
+                QueryCodec::readArchivePage);
+    }
+
+    CompletionStage<KeyedPage> read(RecordHead head, KeyQuery query) {
+        return askAny(
+                READ,
+                head.history(),
+                head.sequence(),
+                out -> QueryCodec.writeKeyQuery(out, query),
+                QueryCodec::readKeyedPage);
+    }
+
+    /** Fetches the first operations of a gap from any node that has them. */
+    CompletionStage<OperationBatch> copy(long history, SequenceGap gap) {
+        return askAny(
+                COPY,
+                history,
+                gap.through(),
+                out -> out.number(gap.after()).number(gap.through()),
+                StoreRpc::readBatch);
+    }
+
+    CompletionStage<StoreHealth> health(NodeId node) {
+        return cluster.rpc()
+                .call(node, HEALTH, new byte[0])
+                .thenApply(reply -> StoreHealth.read(new StoreDecoder(reply)));
+    }
+
+    /** Returns the other members that are up, beginning with a different one each time. */
+    List<NodeId> peers() {
+        ClusterStatus status = cluster.status();
+        List<NodeId> peers = new ArrayList<>();
+        for (ClusterStatus.Peer peer : status.peers()) {
+            if (peer.up() && !peer.id().equals(status.self())) {
+                peers.add(peer.id());
+            }
+        }
+        Collections.rotate(peers, rotation.incrementAndGet());
+        return peers;
+    }
+
+    private <T> CompletionStage<T> askAny(
+            String subject,
+            long history,
+            long sequence,
+            Consumer<StoreEncoder> body,
+            Function<StoreDecoder, T> parser) {
+        StoreEncoder out = new StoreEncoder(256).number(history).number(sequence);
+        body.accept(out);
+        byte[] request = out.toBytes();
+        CompletionStage<T> result = CompletableFuture.failedFuture(noCopy());
+        for (NodeId peer : peers()) {
+            result = result.exceptionallyCompose(failure -> isNotFound(failure)
+                    ? CompletableFuture.failedFuture(failure)
+                    : cluster.rpc().call(peer, subject, request).thenApply(reply -> parse(reply, parser)));
+        }
+        return result.exceptionallyCompose(
+                failure -> CompletableFuture.failedFuture(isNotFound(failure) ? failure : noCopy()));
+    }
+
+    private static <T> T parse(byte[] reply, Function<StoreDecoder, T> parser) {
+        StoreDecoder in = new StoreDecoder(reply);
+        long status = in.number();
+        if (status != OK) {
+            throw status == NOT_FOUND ? StoreException.unknownId() : noCopy();
+        }
+        return parser.apply(in);
+    }
+
+    static StoreException noCopy() {
+        return new StoreException(Reason.UNAVAILABLE, "no reachable node has a complete copy of the stored data");
+    }
+
+    private static void writeBatch(StoreEncoder out, OperationBatch batch) {
+        out.list(
+                        batch.operations(),
+                        operation -> out.number(operation.sequence())
+                                .number(operation.time())
+                                .bytes(operation.body()))
+                .number(batch.through())
+                .number(batch.head())
+                .number(batch.forgottenThrough());
+    }
+
+    private static OperationBatch readBatch(StoreDecoder in) {
+        return new OperationBatch(
+                in.list(() -> new SequencedOperation(in.number(), in.number(), in.bytes())),
+                in.number(),
+                in.number(),
+                in.number());
+    }
+}

@@ -1,0 +1,388 @@
+package org.trestle.store.replica;
+
+import java.io.IOException;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.LongAdder;
+import java.util.concurrent.locks.Condition;
+import java.util.concurrent.locks.ReentrantLock;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.RecordHead;
+import org.trestle.store.StoreException;
+import org.trestle.store.codec.SequencedOperation;
+
+/**
+ * The store's only thread, with its bounded queues of operations and tasks. The thread starts with the first record, so a
+ * node without stored data does not load SQLite. A task runs after all operations that were queued before it. Thread-safe.
+ */
+final class StoreWorker {
+    /** The apply thread waits while this much is queued. */
+    static final int MAX_QUEUED_BYTES = 4 << 20;
+
+    static final int MAX_QUEUED_TASKS = 4_096;
+
+    private static final Logger LOG = LoggerFactory.getLogger(StoreWorker.class);
+
+    /** Without a task, the thread is woken only for this much work, or after {@link #POLL_MILLIS}. */
+    private static final int WAKE_UP_BYTES = 128 << 10;
+
+    private static final long POLL_MILLIS = 250;
+    private static final int TASKS_PER_ROUND = 32;
+    private static final int OPERATION_OVERHEAD_BYTES = 64;
+    private static final long DISK_CHECK_NANOS = Duration.ofSeconds(1).toNanos();
+
+    /** How long a task waits for this node to apply the operations that it must see. */
+    private static final long TASK_TIMEOUT_NANOS = Duration.ofSeconds(2).toNanos();
+
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
+
+    /** A task that may run once the operations of {@code history} up to {@code sequence} have been received. */
+    private record QueuedTask<T>(
+            long history, long sequence, long deadline, StoreTask<T> task, CompletableFuture<T> result) {}
+
+    private final StoreFiles files;
+    private final LocalCopy copy;
+    private final LongAdder operations = new LongAdder();
+    private final ReentrantLock lock = new ReentrantLock();
+    private final Condition hasWork = lock.newCondition();
+    private final Condition hasRoom = lock.newCondition();
+
+    // The lock guards these fields.
+    private final ArrayDeque<QueuedTask<?>> tasks = new ArrayDeque<>();
+    private List<SequencedOperation> queue = new ArrayList<>();
+    private @Nullable Thread thread;
+    private boolean sleeping;
+    private boolean signalled;
+    private boolean closed;
+
+    private volatile long queuedBytes;
+    private volatile @Nullable RecordHead received;
+    private volatile boolean failed;
+
+    /** Whether operations were dropped during a failure and have not been copied from another node yet. */
+    private volatile boolean dropped;
+
+    private volatile StoreHealth health;
+    private volatile Runnable onHealthChanged = () -> {};
+    private long lastDiskCheck;
+
+    StoreWorker(StoreFiles files) {
+        this.files = files;
+        this.copy = new LocalCopy(files);
+        this.health = copy.health(files.freeBytes());
+    }
+
+    StoreHealth health() {
+        return health;
+    }
+
+    /** Sets the listener for changes of the copy's state. It runs on the store's thread. */
+    void onHealthChanged(Runnable listener) {
+        onHealthChanged = listener;
+    }
+
+    /** Returns how many operations this process has received. */
+    long operations() {
+        return operations.sum();
+    }
+
+    /** Returns whether tasks are being refused for lack of room, or nearly so. */
+    boolean isBusy() {
+        lock.lock();
+        try {
+            return tasks.size() >= MAX_QUEUED_TASKS / 2;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Measures the free space while the store's thread has not started. It is one system call. */
+    void checkDisk() {
+        lock.lock();
+        try {
+            if (thread == null) {
+                health = copy.health(files.freeBytes());
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    long queuedBytes() {
+        return queuedBytes;
+    }
+
+    @Nullable
+    RecordHead received() {
+        return received;
+    }
+
+    /** Returns whether the Raft log is the only place on this node that has some of the received operations. */
+    boolean dependsOnLog() {
+        return failed || dropped;
+    }
+
+    /**
+     * Queues the records that end at {@code head}, and waits while the queue is full. If the store has failed, waiting
+     * would stop the whole node, so the records are dropped instead and become a gap.
+     */
+    void receive(@Nullable RecordHead head, List<byte[]> records) {
+        lock.lock();
+        try {
+            RecordHead before = received;
+            if (head == null || before == null || before.history() != head.history()) {
+                // The node has switched to another log. If it returns to the old one, that log is replayed.
+                queue.clear();
+                queuedBytes = 0;
+                dropped = false;
+            }
+            while (queuedBytes >= MAX_QUEUED_BYTES && !failed && !closed) {
+                hasRoom.awaitUninterruptibly();
+            }
+            received = head;
+            if (head == null || closed) {
+                return;
+            }
+            if (queuedBytes >= MAX_QUEUED_BYTES) {
+                dropped = true;
+                return;
+            }
+            long sequence = head.sequence() - records.size();
+            long bytes = queuedBytes;
+            for (byte[] record : records) {
+                queue.add(new SequencedOperation(++sequence, head.time(), record));
+                bytes += record.length + OPERATION_OVERHEAD_BYTES;
+            }
+            queuedBytes = bytes;
+            operations.add(records.size());
+            if (sleeping || thread == null || bytes >= WAKE_UP_BYTES || records.isEmpty() || !tasks.isEmpty()) {
+                wakeUp();
+            }
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    /** Runs a task once the copy has the operations up to {@code sequence}. Fails with a {@link StoreException}. */
+    <T> CompletableFuture<T> submit(long history, long sequence, StoreTask<T> task) {
+        CompletableFuture<T> result = new CompletableFuture<>();
+        lock.lock();
+        try {
+            // A task with the sequence number 0 is the store's own, of which there are few. It is never refused for
+            // lack of room.
+            if (closed || (tasks.size() >= MAX_QUEUED_TASKS && sequence > 0)) {
+                return CompletableFuture.failedFuture(
+                        unavailable(closed ? "the node is stopping" : "the store is busy"));
+            }
+            tasks.add(new QueuedTask<>(history, sequence, System.nanoTime() + TASK_TIMEOUT_NANOS, task, result));
+            wakeUp();
+        } finally {
+            lock.unlock();
+        }
+        return result;
+    }
+
+    private void wakeUp() {
+        if (thread == null) {
+            thread = new Thread(this::run, "store");
+            thread.setDaemon(true);
+            thread.start();
+        }
+        sleeping = false;
+        signalled = true;
+        hasWork.signal();
+    }
+
+    private void run() {
+        try {
+            while (round()) {
+                publishHealth();
+            }
+        } catch (InterruptedException stopping) {
+            Thread.currentThread().interrupt();
+        } finally {
+            stopped();
+        }
+    }
+
+    /** Waits for work and does it. Returns false when the worker is closed. */
+    private boolean round() throws InterruptedException {
+        List<SequencedOperation> batch = List.of();
+        List<QueuedTask<?>> ready = new ArrayList<>();
+        List<QueuedTask<?>> late = new ArrayList<>();
+        RecordHead head;
+        boolean stop;
+        lock.lock();
+        try {
+            awaitWork();
+            head = received;
+            stop = closed;
+            if (!copy.hasFailed() && !queue.isEmpty()) {
+                batch = queue;
+                queue = new ArrayList<>();
+                queuedBytes = 0;
+                hasRoom.signalAll();
+            }
+            selectTasks(head, ready, late);
+        } finally {
+            lock.unlock();
+        }
+        if (head != null) {
+            boolean hadFailed = copy.hasFailed();
+            copy.follow(head);
+            if (hadFailed && !copy.hasFailed()) {
+                requeue(ready); // The queued operations must be applied first.
+            } else {
+                batch.forEach(copy::apply);
+                copy.maintain();
+            }
+        }
+        ready.forEach(this::execute);
+        late.forEach(
+                task -> task.result.completeExceptionally(unavailable("this node has not applied the latest writes")));
+        return !stop;
+    }
+
+    private void awaitWork() throws InterruptedException {
+        if (!signalled && !closed && !(copy.hasBackgroundWork() && received != null)) {
+            sleeping = queue.isEmpty() && tasks.isEmpty() && copy.isIdle();
+            while (sleeping) {
+                hasWork.await();
+            }
+            for (long left = TimeUnit.MILLISECONDS.toNanos(POLL_MILLIS); !signalled && left > 0; ) {
+                left = hasWork.awaitNanos(left);
+            }
+        }
+        signalled = false;
+    }
+
+    private void selectTasks(@Nullable RecordHead head, List<QueuedTask<?>> ready, List<QueuedTask<?>> late) {
+        long now = System.nanoTime();
+        Iterator<QueuedTask<?>> queued = tasks.iterator();
+        while (queued.hasNext() && ready.size() < TASKS_PER_ROUND) {
+            QueuedTask<?> task = queued.next();
+            if (head != null && head.history() == task.history && head.sequence() >= task.sequence) {
+                ready.add(task);
+                queued.remove();
+            } else if (now - task.deadline > 0) {
+                late.add(task);
+                queued.remove();
+            }
+        }
+        signalled = queued.hasNext();
+    }
+
+    private void requeue(List<QueuedTask<?>> ready) {
+        lock.lock();
+        try {
+            while (!ready.isEmpty()) {
+                tasks.addFirst(ready.remove(ready.size() - 1));
+            }
+            signalled = true;
+        } finally {
+            lock.unlock();
+        }
+    }
+
+    private <T> void execute(QueuedTask<T> task) {
+        T value = null;
+        StoreException failure = null;
+        try {
+            value = task.task.run(copy);
+        } catch (StoreException refused) {
+            failure = refused;
+        } catch (IOException | SQLException | RuntimeException cause) {
+            copy.readFailed(cause);
+            LOG.debug("a task of the store failed", cause);
+            failure = unavailable("the store cannot be read: " + Failures.describe(cause));
+        }
+        publishHealth(); // Whoever receives the result also sees the state that the task has left.
+        if (failure == null) {
+            task.result.complete(value);
+        } else {
+            task.result.completeExceptionally(failure);
+        }
+    }
+
+    private void publishHealth() {
+        StoreHealth before = health;
+        long free = before.freeBytes();
+        if (System.nanoTime() - lastDiskCheck >= DISK_CHECK_NANOS) {
+            lastDiskCheck = System.nanoTime();
+            free = files.freeBytes();
+        }
+        health = copy.health(free);
+        if (failed != copy.hasFailed() || dropped) {
+            lock.lock();
+            try {
+                // The dropped operations appear as a gap only in the round after the one in which the copy has
+                // recovered.
+                dropped &= failed || !queue.isEmpty() || !health.isComplete();
+                failed = copy.hasFailed();
+                hasRoom.signalAll();
+            } finally {
+                lock.unlock();
+            }
+        }
+        if (health.state() != before.state()) {
+            onHealthChanged.run();
+        }
+    }
+
+    /** Releases everybody who waits for this thread, also if it has ended with an error. */
+    private void stopped() {
+        List<QueuedTask<?>> abandoned;
+        lock.lock();
+        try {
+            if (!closed) {
+                health = new StoreHealth(
+                        StoreHealth.State.FAILED,
+                        false,
+                        0,
+                        0,
+                        health.freeBytes(),
+                        "its thread has ended; restart this node");
+            }
+            failed = true;
+            closed = true;
+            hasRoom.signalAll();
+            abandoned = List.copyOf(tasks);
+            tasks.clear();
+        } finally {
+            lock.unlock();
+        }
+        abandoned.forEach(task -> task.result.completeExceptionally(unavailable("the node is stopping")));
+        copy.close();
+    }
+
+    /** Applies and commits what is queued, and waits for the thread to end. */
+    void close() throws InterruptedException {
+        Thread running;
+        lock.lock();
+        try {
+            closed = true;
+            running = thread;
+            if (running != null) {
+                wakeUp();
+            }
+        } finally {
+            lock.unlock();
+        }
+        if (running != null) {
+            running.join(STOP_TIMEOUT.toMillis());
+        }
+    }
+
+    private static StoreException unavailable(String reason) {
+        return new StoreException(StoreException.Reason.UNAVAILABLE, reason);
+    }
+}

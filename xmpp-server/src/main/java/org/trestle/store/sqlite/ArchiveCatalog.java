@@ -1,0 +1,142 @@
+package org.trestle.store.sqlite;
+
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.trestle.store.ArchiveName;
+
+/** The table of archives with their sizes. Recently used rows are cached, and their counters are written back lazily. */
+final class ArchiveCatalog {
+    private static final int MAX_CACHED_ARCHIVES = 8_192;
+    private static final String SELECT = "SELECT id, owner, name, records, bytes, last_sequence FROM archives ";
+
+    /** The row of one archive. */
+    static final class Counters {
+        final long id;
+        final ArchiveName name;
+        long records;
+        long bytes;
+        long lastSequence;
+        private boolean changed;
+
+        private Counters(ResultSet row) throws SQLException {
+            id = row.getLong(1);
+            name = new ArchiveName(row.getString(2), row.getString(3));
+            records = row.getLong(4);
+            bytes = row.getLong(5);
+            lastSequence = row.getLong(6);
+        }
+
+        void add(int recordCount, long byteCount) {
+            records += recordCount;
+            bytes += byteCount;
+            changed = true;
+        }
+    }
+
+    private final SqliteDatabase database;
+    private final Map<ArchiveName, Counters> cache = new LinkedHashMap<>(64, 0.75f, true);
+
+    ArchiveCatalog(SqliteDatabase database) {
+        this.database = database;
+    }
+
+    @Nullable
+    Counters find(ArchiveName name) throws SQLException {
+        Counters archive = cache.get(name);
+        if (archive == null) {
+            archive = database.first(
+                    SELECT + "WHERE detached = 0 AND owner = ? AND name = ?", Counters::new, name.owner(), name.name());
+            if (archive != null) {
+                evictIfFull();
+                cache.put(name, archive);
+            }
+        }
+        return archive;
+    }
+
+    Counters findOrCreate(ArchiveName name) throws SQLException {
+        Counters archive = find(name);
+        if (archive == null) {
+            database.update("INSERT INTO archives VALUES (NULL, ?, ?, 0, 0, 0, 0)", name.owner(), name.name());
+            archive = find(name);
+        }
+        if (archive == null) {
+            throw new StoreDamageException("the index of the archives lacks a row that was just inserted");
+        }
+        return archive;
+    }
+
+    List<ArchiveName> namesOf(String owner) throws SQLException {
+        return database.list(
+                "SELECT name FROM archives WHERE detached = 0 AND owner = ?",
+                row -> new ArchiveName(owner, row.getString(1)),
+                owner);
+    }
+
+    List<ArchiveName> namesAfter(ArchiveName after, int max) throws SQLException {
+        return database.list(
+                "SELECT owner, name FROM archives WHERE detached = 0 AND (owner, name) > (?, ?) ORDER BY owner, name LIMIT ?",
+                row -> new ArchiveName(row.getString(1), row.getString(2)),
+                after.owner(),
+                after.name(),
+                max);
+    }
+
+    /** Returns read-only rows of the archives above a size, largest first. Scans the table. */
+    List<Counters> largerThan(long bytes, int max) throws SQLException {
+        save();
+        return database.list(
+                SELECT + "NOT INDEXED WHERE detached = 0 AND bytes > ? ORDER BY bytes DESC LIMIT ?",
+                Counters::new,
+                bytes,
+                max);
+    }
+
+    /** Hides an archive from all operations. Its name is free for a new archive at once. */
+    void detach(Counters archive) throws SQLException {
+        cache.remove(archive.name);
+        database.update("UPDATE archives SET detached = id WHERE id = ?", archive.id);
+    }
+
+    @Nullable
+    Counters anyDetached() throws SQLException {
+        return database.first(SELECT + "WHERE detached > 0 LIMIT 1", Counters::new);
+    }
+
+    /** Deletes the row of an archive that has no entries. */
+    void delete(Counters archive) throws SQLException {
+        cache.remove(archive.name, archive);
+        database.update("DELETE FROM archives WHERE id = ?", archive.id);
+    }
+
+    void save() throws SQLException {
+        for (Counters archive : cache.values()) {
+            save(archive);
+        }
+    }
+
+    private void save(Counters archive) throws SQLException {
+        if (archive.changed) {
+            archive.changed = false;
+            database.update(
+                    "UPDATE archives SET records = ?, bytes = ?, last_sequence = ? WHERE id = ?",
+                    archive.records,
+                    archive.bytes,
+                    archive.lastSequence,
+                    archive.id);
+        }
+    }
+
+    private void evictIfFull() throws SQLException {
+        if (cache.size() >= MAX_CACHED_ARCHIVES) {
+            Iterator<Counters> eldest = cache.values().iterator();
+            save(eldest.next());
+            eldest.remove();
+        }
+    }
+}

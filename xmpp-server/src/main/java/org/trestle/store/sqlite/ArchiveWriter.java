@@ -1,0 +1,277 @@
+package org.trestle.store.sqlite;
+
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.store.ArchiveEntry;
+import org.trestle.store.ArchiveName;
+import org.trestle.store.StoreOperation;
+import org.trestle.store.codec.OperationCodec;
+import org.trestle.store.codec.RecordPosition;
+import org.trestle.store.codec.SequencedOperation;
+import org.trestle.store.sqlite.ArchiveCatalog.Counters;
+
+/**
+ * Adds records to archives and removes them. Every deletion takes the number of its operation, {@code by}, and affects
+ * only records with lower numbers. It can therefore run again after missed records have been copied in.
+ */
+final class ArchiveWriter {
+    /** The approximate size of a record's names and index rows, which counts towards the size of its archive. */
+    static final int ENTRY_OVERHEAD_BYTES = 128;
+
+    private static final int BATCH_RECORDS = 200;
+
+    private final SqliteDatabase database;
+    private final ArchiveCatalog catalog;
+    private final ArchiveReader reader;
+    private boolean hasDetached = true;
+
+    ArchiveWriter(SqliteDatabase database, ArchiveCatalog catalog, ArchiveReader reader) {
+        this.database = database;
+        this.catalog = catalog;
+        this.reader = reader;
+    }
+
+    void append(SequencedOperation stored, StoreOperation.Append append) throws SQLException {
+        insertRecord(stored);
+        for (ArchiveEntry entry : append.entries()) {
+            insertEntry(entry, stored, append.payload().length);
+        }
+    }
+
+    void importRecord(SequencedOperation applied, StoreOperation.Import imported) throws SQLException {
+        Counters archive = catalog.find(imported.entry().archive());
+        RecordPosition existing = archive == null ? null : reader.find(archive, imported.id());
+        if (archive != null && existing != null) {
+            if (existing.sequence() > applied.sequence()) {
+                return;
+            }
+            removeEntry(archive, existing);
+        }
+        long time = Math.max(0, Math.min(imported.time(), applied.time()));
+        SequencedOperation stored = new SequencedOperation(applied.sequence(), time, applied.body());
+        insertRecord(stored);
+        archive = insertEntry(imported.entry(), stored, imported.payload().length);
+        database.update(
+                "INSERT INTO imported_ids VALUES (?, ?, ?, ?)", archive.id, imported.id(), time, stored.sequence());
+    }
+
+    private void insertRecord(SequencedOperation stored) throws SQLException {
+        database.update(
+                "INSERT INTO records VALUES (?, ?, ?, ?)",
+                stored.sequence(),
+                stored.time(),
+                stored.checksum(),
+                stored.body());
+    }
+
+    private Counters insertEntry(ArchiveEntry entry, SequencedOperation stored, int payloadBytes) throws SQLException {
+        Counters archive = catalog.findOrCreate(entry.archive());
+        database.update(
+                "INSERT INTO entries VALUES (?, ?, ?, ?, ?)",
+                archive.id,
+                stored.time(),
+                stored.sequence(),
+                reader.peerHash(entry.peer()),
+                reader.addressHash(entry.peer()));
+        archive.add(1, (long) payloadBytes + ENTRY_OVERHEAD_BYTES);
+        archive.lastSequence = Math.max(archive.lastSequence, stored.sequence());
+        return archive;
+    }
+
+    void replace(StoreOperation.Replace replace, long by) throws SQLException {
+        Counters archive = catalog.find(replace.archive());
+        RecordPosition position = archive == null ? null : reader.find(archive, replace.id());
+        if (position == null || position.sequence() > by) {
+            return;
+        }
+        StoreOperation old = load(position);
+        for (ArchiveEntry entry : entries(old)) {
+            Counters sharing = listing(entry.archive(), position);
+            if (sharing != null) {
+                sharing.add(0, (long) replace.payload().length - payload(old).length);
+            }
+        }
+        rewrite(
+                position,
+                old instanceof StoreOperation.Import imported
+                        ? new StoreOperation.Import(imported.entry(), imported.id(), imported.time(), replace.payload())
+                        : new StoreOperation.Append(entries(old), replace.payload()));
+    }
+
+    void remove(StoreOperation.Remove remove, long by) throws SQLException {
+        Counters archive = catalog.find(remove.archive());
+        RecordPosition position = archive == null ? null : reader.find(archive, remove.id());
+        if (archive != null && position != null && position.sequence() < by) {
+            removeEntry(archive, position);
+        }
+    }
+
+    /** Removes the records up to and including a position. A whole archive is removed in the background. */
+    void trim(ArchiveName name, RecordPosition through, long by) throws SQLException {
+        Counters archive = catalog.find(name);
+        if (archive == null) {
+            return;
+        }
+        if (through.time() == Long.MAX_VALUE && archive.lastSequence < by) {
+            catalog.detach(archive);
+            hasDetached = true;
+            return;
+        }
+        int removed;
+        do {
+            removed = removeOldest(archive, through, by);
+        } while (removed == BATCH_RECORDS && archive.records > 0);
+    }
+
+    private int removeOldest(Counters archive, RecordPosition through, long by) throws SQLException {
+        List<RecordPosition> positions = database.list(
+                "SELECT time, sequence FROM entries WHERE archive = ? AND (time, sequence) <= (?, ?) AND sequence < ? "
+                        + "ORDER BY time, sequence LIMIT " + BATCH_RECORDS,
+                ArchiveReader::position,
+                archive.id,
+                through.time(),
+                through.sequence(),
+                by);
+        for (RecordPosition position : positions) {
+            removeEntry(archive, position);
+        }
+        return positions.size();
+    }
+
+    void expire(long before, long by) throws SQLException {
+        RecordPosition after = new RecordPosition(-1, 0);
+        while (true) {
+            List<RecordPosition> positions = database.list(
+                    "SELECT time, sequence FROM records INDEXED BY records_by_time WHERE time >= ?1 AND (time > ?1 OR sequence > ?2) "
+                            + "AND time < ?3 AND sequence < ?4 ORDER BY time, sequence LIMIT " + BATCH_RECORDS,
+                    ArchiveReader::position,
+                    after.time(),
+                    after.sequence(),
+                    before,
+                    by);
+            if (positions.isEmpty()) {
+                return;
+            }
+            for (RecordPosition position : positions) {
+                // The entries of detached archives are left to the background removal.
+                for (ArchiveEntry entry : entries(load(position))) {
+                    Counters archive = listing(entry.archive(), position);
+                    if (archive != null) {
+                        removeEntry(archive, position);
+                    }
+                }
+                after = position;
+            }
+        }
+    }
+
+    /** Returns whether a deleted archive may still have records in the file. */
+    boolean hasDetached() {
+        return hasDetached;
+    }
+
+    /** Removes a few records of a deleted archive, and returns whether there was such an archive. */
+    boolean purgeDetached() throws SQLException {
+        Counters archive = catalog.anyDetached();
+        hasDetached = archive != null;
+        if (archive != null) {
+            archive.records = Long.MAX_VALUE; // The counters of a detached archive are not maintained.
+            if (removeOldest(archive, new RecordPosition(Long.MAX_VALUE, 0), Long.MAX_VALUE) < BATCH_RECORDS) {
+                catalog.delete(archive);
+            }
+        }
+        return hasDetached;
+    }
+
+    /** Returns the position up to which an archive must be trimmed to free some bytes, within {@code maxRecords}. */
+    @Nullable
+    RecordPosition trimPosition(Counters archive, long bytes, int maxRecords) throws SQLException {
+        RecordPosition last = null;
+        long freed = 0;
+        for (RecordPosition position : database.list(
+                "SELECT time, sequence FROM entries WHERE archive = ? ORDER BY time, sequence LIMIT ?",
+                ArchiveReader::position,
+                archive.id,
+                maxRecords)) {
+            if (freed >= bytes) {
+                break;
+            }
+            freed += payload(load(position)).length + ENTRY_OVERHEAD_BYTES;
+            last = position;
+        }
+        return last;
+    }
+
+    /** Returns the archive with this name if it has an entry at the position. */
+    private @Nullable Counters listing(ArchiveName name, RecordPosition position) throws SQLException {
+        Counters archive = catalog.find(name);
+        return archive != null
+                        && database.number(
+                                        "SELECT 1 FROM entries WHERE archive = ? AND time = ? AND sequence = ?",
+                                        archive.id,
+                                        position.time(),
+                                        position.sequence())
+                                == 1
+                ? archive
+                : null;
+    }
+
+    /** Removes a record from one archive, and from the file if no other archive has it. */
+    private void removeEntry(Counters archive, RecordPosition position) throws SQLException {
+        StoreOperation operation = load(position);
+        database.update(
+                "DELETE FROM entries WHERE archive = ? AND time = ? AND sequence = ?",
+                archive.id,
+                position.time(),
+                position.sequence());
+        if (operation instanceof StoreOperation.Import imported) {
+            database.update("DELETE FROM imported_ids WHERE archive = ? AND id = ?", archive.id, imported.id());
+        }
+        List<ArchiveEntry> others = new ArrayList<>(entries(operation));
+        others.removeIf(entry -> entry.archive().equals(archive.name));
+        if (others.isEmpty()) {
+            database.update("DELETE FROM records WHERE sequence = ?", position.sequence());
+        } else {
+            rewrite(position, new StoreOperation.Append(others, payload(operation)));
+        }
+        archive.add(-1, -((long) payload(operation).length + ENTRY_OVERHEAD_BYTES));
+        if (archive.records == 0) {
+            catalog.delete(archive);
+        }
+    }
+
+    private StoreOperation load(RecordPosition position) throws SQLException {
+        SequencedOperation stored = database.first(
+                "SELECT " + OperationRows.COLUMNS + " FROM records WHERE sequence = ?",
+                OperationRows::verified,
+                position.sequence());
+        if (stored == null) {
+            throw new StoreDamageException("record " + position.sequence() + " is missing");
+        }
+        return stored.decode();
+    }
+
+    private void rewrite(RecordPosition position, StoreOperation operation) throws SQLException {
+        SequencedOperation stored =
+                new SequencedOperation(position.sequence(), position.time(), OperationCodec.encode(operation));
+        database.update(
+                "UPDATE records SET checksum = ?, body = ? WHERE sequence = ?",
+                stored.checksum(),
+                stored.body(),
+                stored.sequence());
+    }
+
+    private static List<ArchiveEntry> entries(StoreOperation record) {
+        return record instanceof StoreOperation.Import imported
+                ? List.of(imported.entry())
+                : ((StoreOperation.Append) record).entries();
+    }
+
+    private static byte[] payload(StoreOperation record) {
+        return record instanceof StoreOperation.Import imported
+                ? imported.payload()
+                : ((StoreOperation.Append) record).payload();
+    }
+}

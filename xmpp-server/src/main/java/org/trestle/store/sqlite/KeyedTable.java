@@ -1,0 +1,124 @@
+package org.trestle.store.sqlite;
+
+import java.nio.charset.StandardCharsets;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.trestle.store.KeyQuery;
+import org.trestle.store.KeyedPage;
+import org.trestle.store.KeyedRecord;
+import org.trestle.store.StoreOperation;
+import org.trestle.store.codec.SequencedOperation;
+
+/** The keyed records. For each key, the write with the highest number wins, in whatever order the writes arrive. */
+final class KeyedTable {
+    private static final String WITH_VALUES = "SELECT " + OperationRows.COLUMNS + ", key, size FROM keyed ";
+    private static final String WITHOUT_VALUES = "SELECT sequence, time, 0, 0, key, size FROM keyed ";
+    private static final byte[] NO_VALUE = new byte[0];
+
+    private final SqliteDatabase database;
+
+    KeyedTable(SqliteDatabase database) {
+        this.database = database;
+    }
+
+    void put(SequencedOperation stored, StoreOperation.Put put) throws SQLException {
+        delete(put.owner(), put.key(), false, stored.sequence());
+        database.update(
+                "INSERT INTO keyed VALUES (?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT (owner, key) DO NOTHING",
+                stored.sequence(),
+                put.owner(),
+                utf8(put.key()),
+                put.value().length,
+                KeyedRecord.cost(put.key(), put.value().length),
+                stored.time(),
+                stored.checksum(),
+                stored.body());
+    }
+
+    /** Deletes the matching records that operations before {@code by} have written. */
+    void delete(String owner, String key, boolean prefix, long by) throws SQLException {
+        database.update(
+                "DELETE FROM keyed WHERE owner = ? AND key BETWEEN ? AND ? AND +sequence < ?",
+                owner,
+                utf8(key),
+                prefix ? endOf(key) : utf8(key),
+                by);
+    }
+
+    KeyedPage read(KeyQuery query) throws SQLException {
+        PageBuilder page = new PageBuilder(query);
+        String select = query.values() ? WITH_VALUES : WITHOUT_VALUES;
+        if (query.keys().isEmpty()) {
+            byte[] first = utf8(query.prefix());
+            if (!query.afterKey().isEmpty()) {
+                byte[] next = utf8(query.afterKey() + '\0');
+                first = Arrays.compareUnsigned(next, first) > 0 ? next : first;
+            }
+            database.visit(
+                    select + "WHERE owner = ? AND key BETWEEN ? AND ? ORDER BY key",
+                    page::add,
+                    query.owner(),
+                    first,
+                    endOf(query.prefix()));
+        }
+        for (String key : query.keys()) {
+            database.visit(select + "WHERE owner = ? AND key = ?", page::add, query.owner(), utf8(key));
+        }
+        return new KeyedPage(query.owner(), 0, bytesOf(query.owner()), page.records, page.complete);
+    }
+
+    long bytesOf(String owner) throws SQLException {
+        return database.number("SELECT bytes FROM owners WHERE owner = ?", owner);
+    }
+
+    List<String> ownersAfter(String after, int max) throws SQLException {
+        return database.list(
+                "SELECT owner FROM owners WHERE owner > ? ORDER BY owner LIMIT ?", row -> row.getString(1), after, max);
+    }
+
+    /** Collects the records of one page. */
+    private static final class PageBuilder {
+        private final KeyQuery query;
+        private final List<KeyedRecord> records = new ArrayList<>();
+        private boolean complete = true;
+        private long bytes;
+
+        PageBuilder(KeyQuery query) {
+            this.query = query;
+        }
+
+        boolean add(ResultSet row) throws SQLException {
+            if (records.size() >= query.max() || bytes > KeyedPage.MAX_BYTES) {
+                complete = false;
+                return false;
+            }
+            String key = row.getString(5);
+            byte[] value = NO_VALUE;
+            if (query.values()) {
+                if (!(OperationRows.verified(row).decode() instanceof StoreOperation.Put put
+                        && put.owner().equals(query.owner())
+                        && put.key().equals(key))) {
+                    throw new StoreDamageException("record " + row.getLong(1) + " is listed under a wrong key");
+                }
+                value = put.value();
+            }
+            bytes += key.length() + value.length;
+            return records.add(new KeyedRecord(key, value, row.getInt(6), row.getLong(1), row.getLong(2)));
+        }
+    }
+
+    private static byte[] utf8(String key) {
+        return key.getBytes(StandardCharsets.UTF_8);
+    }
+
+    /** Returns a bound above all keys with this prefix. The byte 0xFF does not occur in UTF-8. */
+    private static byte[] endOf(String prefix) {
+        byte[] start = utf8(prefix);
+        byte[] end = Arrays.copyOf(start, start.length + 1);
+        end[start.length] = (byte) 0xFF;
+        return end;
+    }
+}

@@ -1,0 +1,161 @@
+package org.trestle.store.sqlite;
+
+import java.nio.file.Path;
+import java.sql.Connection;
+import java.sql.PreparedStatement;
+import java.sql.ResultSet;
+import java.sql.SQLException;
+import java.sql.Statement;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Properties;
+import org.jspecify.annotations.Nullable;
+import org.sqlite.JDBC;
+
+/**
+ * The only connection to the store's file, with its prepared statements. A transaction is always open. Reads see its
+ * changes, so commits can be rare: the Raft log makes writes durable in the meantime.
+ */
+final class SqliteDatabase implements AutoCloseable {
+    static final int PAGE_BYTES = 4096;
+
+    /** The page cache is outside the heap, and is allocated as it fills. */
+    private static final int CACHE_KIB = 16 << 10;
+
+    private static final List<String> PRAGMAS = List.of(
+            "page_size = " + PAGE_BYTES,
+            "locking_mode = EXCLUSIVE",
+            "auto_vacuum = INCREMENTAL",
+            "journal_mode = WAL",
+            "journal_size_limit = " + (32 << 20),
+            "synchronous = FULL",
+            "secure_delete = ON",
+            "cell_size_check = ON",
+            "temp_store = MEMORY",
+            "cache_size = -" + CACHE_KIB);
+
+    /** Converts the current row of a result. */
+    interface RowMapper<T> {
+        T map(ResultSet row) throws SQLException;
+    }
+
+    /** Handles the current row of a result, and returns whether it wants the next one. */
+    interface RowVisitor {
+        boolean visit(ResultSet row) throws SQLException;
+    }
+
+    private final Connection connection;
+    private final Map<String, PreparedStatement> statements = new HashMap<>();
+
+    private SqliteDatabase(Connection connection) {
+        this.connection = connection;
+    }
+
+    /** Opens or creates a file, or a database in memory if {@code file} is null. */
+    static SqliteDatabase open(@Nullable Path file) throws SQLException {
+        SqliteLibrary.load();
+        Properties options = new Properties();
+        options.setProperty("jdbc.get_generated_keys", "false");
+        // A URI escapes the characters of a path that the driver would take for options.
+        String location = file == null ? ":memory:" : file.toUri().toASCIIString();
+        SqliteDatabase database = new SqliteDatabase(JDBC.createConnection(JDBC.PREFIX + location, options));
+        try {
+            for (String pragma : PRAGMAS) {
+                database.execute("PRAGMA " + pragma);
+            }
+            database.connection.setAutoCommit(false);
+            return database;
+        } catch (SQLException failure) {
+            database.close();
+            throw failure;
+        }
+    }
+
+    /** Runs a script that is not worth preparing, to its end. */
+    void execute(String sql) throws SQLException {
+        try (Statement statement = connection.createStatement()) {
+            statement.executeUpdate(sql);
+        }
+    }
+
+    /** Runs a statement and returns the number of rows that it changed. */
+    int update(String sql, Object... arguments) throws SQLException {
+        return bind(sql, arguments).executeUpdate();
+    }
+
+    void visit(String sql, RowVisitor visitor, Object... arguments) throws SQLException {
+        try (ResultSet rows = bind(sql, arguments).executeQuery()) {
+            boolean more = true;
+            while (more && rows.next()) {
+                more = visitor.visit(rows);
+            }
+        } catch (SQLException failure) {
+            throw discard(sql, failure);
+        }
+    }
+
+    <T> List<T> list(String sql, RowMapper<T> mapper, Object... arguments) throws SQLException {
+        List<T> items = new ArrayList<>();
+        visit(sql, row -> items.add(mapper.map(row)), arguments);
+        return items;
+    }
+
+    <T> @Nullable T first(String sql, RowMapper<T> mapper, Object... arguments) throws SQLException {
+        try (ResultSet rows = bind(sql, arguments).executeQuery()) {
+            return rows.next() ? mapper.map(rows) : null;
+        } catch (SQLException failure) {
+            throw discard(sql, failure);
+        }
+    }
+
+    /** Returns the first column of the first row, or 0 if it is null or there is no row. */
+    long number(String sql, Object... arguments) throws SQLException {
+        Long value = first(sql, row -> row.getLong(1), arguments);
+        return value == null ? 0 : value;
+    }
+
+    /** Drops a statement that has failed, because the driver may have finalized it, and returns the failure. */
+    private SQLException discard(String sql, SQLException failure) {
+        PreparedStatement statement = statements.remove(sql);
+        try {
+            if (statement != null) {
+                statement.close();
+            }
+        } catch (SQLException again) {
+            failure.addSuppressed(again);
+        }
+        return failure;
+    }
+
+    private PreparedStatement bind(String sql, Object[] arguments) throws SQLException {
+        PreparedStatement statement = statements.get(sql);
+        if (statement == null) {
+            statement = connection.prepareStatement(sql);
+            statements.put(sql, statement);
+        }
+        for (int i = 0; i < arguments.length; i++) {
+            statement.setObject(i + 1, arguments[i]);
+        }
+        return statement;
+    }
+
+    /** Commits the transaction and flushes it to the disk. */
+    void commit() throws SQLException {
+        connection.commit();
+    }
+
+    /** Commits, and empties the write-ahead log, which still contains the previous content of deleted records. */
+    void commitAndTruncateLog() throws SQLException {
+        connection.setAutoCommit(true);
+        execute("PRAGMA wal_checkpoint(TRUNCATE)");
+        connection.setAutoCommit(false);
+    }
+
+    /** Closes the file and discards the open transaction. */
+    @Override
+    public void close() throws SQLException {
+        connection.close();
+    }
+}

@@ -1,0 +1,362 @@
+package org.trestle.store.sqlite;
+
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchivePage;
+import org.trestle.store.ArchiveQuery;
+import org.trestle.store.KeyQuery;
+import org.trestle.store.KeyedPage;
+import org.trestle.store.StoreException;
+import org.trestle.store.StoreOperation;
+import org.trestle.store.codec.RecordIds;
+import org.trestle.store.codec.RecordPosition;
+import org.trestle.store.codec.SequencedOperation;
+
+/**
+ * One node's copy of the store. Its content depends only on the operations, and not on the order in which they arrive:
+ * missed operations can be filled in later, and all deletions since then run again. After any {@link SQLException} from a
+ * method that writes, the engine must be closed, which discards everything since the last commit.
+ */
+public final class SqliteEngine implements AutoCloseable {
+    private static final int REDO_BATCH = 50;
+    private static final int FORGET_BATCH = 20_000;
+    private static final int VACUUM_PAGES = 256;
+
+    /** Free pages are returned to the file system while there are more than this many. */
+    private static final int MAX_FREE_PAGES = 4_096;
+
+    private static final String SCAN =
+            "SELECT %1$s FROM records %2$s UNION ALL SELECT %1$s FROM keyed %2$s UNION ALL SELECT %1$s FROM deletions %2$s ORDER BY 1"
+                    .formatted(OperationRows.COLUMNS, "WHERE sequence > ?1 AND sequence <= ?2");
+
+    private final SqliteDatabase database;
+    private final CopyProgress progress;
+    private final ArchiveCatalog catalog;
+    private final ArchiveReader reader;
+    private final ArchiveWriter writer;
+    private final KeyedTable keyed;
+    private boolean changed;
+    private boolean deleted;
+    private long freePages;
+    private long usedBytes;
+
+    private SqliteEngine(SqliteDatabase database, byte[] seed) throws SQLException {
+        this.database = database;
+        StoreSchema.migrate(database, StoreSchema.MIGRATIONS);
+        progress = new CopyProgress(database);
+        catalog = new ArchiveCatalog(database);
+        reader = new ArchiveReader(database, catalog, new RecordIds(seed));
+        writer = new ArchiveWriter(database, catalog, reader);
+        keyed = new KeyedTable(database);
+        measure();
+    }
+
+    /** Opens or creates a file, or a store in memory if {@code file} is null. */
+    public static SqliteEngine open(@Nullable Path file, byte[] seed) throws SQLException {
+        SqliteDatabase database = SqliteDatabase.open(file);
+        try {
+            return new SqliteEngine(database, seed);
+        } catch (SQLException | RuntimeException failure) {
+            database.close();
+            throw failure;
+        }
+    }
+
+    /** Returns whether this copy reflects all operations up to its {@link #head}. Only then are reads correct. */
+    public boolean isComplete() {
+        return progress.isComplete();
+    }
+
+    public long head() {
+        return progress.head;
+    }
+
+    public @Nullable SequenceGap firstGap() {
+        return progress.firstGap();
+    }
+
+    /** Returns whether this copy has not applied the operation with this number. */
+    public boolean lacks(long sequence) {
+        return progress.availableThrough(sequence - 1) < sequence;
+    }
+
+    /** Returns the number of operations in all gaps. */
+    public long missing() {
+        return progress.missing();
+    }
+
+    /** Returns the size of the pages in use at the last commit. */
+    public long usedBytes() {
+        return usedBytes;
+    }
+
+    public boolean hasUncommittedChanges() {
+        return changed;
+    }
+
+    /** Applies an operation from the log, unless this copy has it already. Operations before it are recorded as missed. */
+    public void apply(SequencedOperation operation) throws SQLException {
+        long sequence = operation.sequence();
+        if (sequence > progress.head) {
+            progress.skipTo(sequence - 1);
+            progress.head = sequence;
+        } else if (!progress.fill(sequence - 1, sequence)) {
+            return;
+        }
+        store(operation);
+    }
+
+    /** Records the operations up to {@code sequence} as missed, unless this copy has them. */
+    public void skipTo(long sequence) {
+        changed |= sequence > progress.head;
+        progress.skipTo(sequence);
+    }
+
+    /** Moves the head forward over numbers that no operation has, or whose operations are all irrelevant. */
+    public void startAfter(long sequence) {
+        changed |= sequence > progress.head;
+        progress.head = Math.max(progress.head, sequence);
+    }
+
+    /** Stores what another copy has of the gap that starts after {@code after}. Does nothing if there is no such gap. */
+    public void fill(long after, OperationBatch batch) throws SQLException {
+        if (progress.fill(after, batch.through())) {
+            changed = true;
+            progress.sourceHead = Math.max(progress.sourceHead, batch.head());
+            progress.forgottenThrough = Math.max(progress.forgottenThrough, batch.forgottenThrough());
+            for (SequencedOperation operation : batch.operations()) {
+                store(operation);
+            }
+        }
+    }
+
+    /** Declares the missed operations lost, so that this copy counts as complete without them. */
+    public void abandonGaps() {
+        for (SequenceGap gap = firstGap(); gap != null; gap = firstGap()) {
+            progress.fill(gap.after(), gap.through());
+        }
+        progress.sourceHead = 0;
+        changed = true;
+    }
+
+    /** Copies the intact rows of a damaged file into this empty copy, whose head becomes the last of them. */
+    public void salvage(Path damaged) throws SQLException {
+        StoreSalvage.read(damaged, operation -> {
+            startAfter(operation.sequence());
+            store(operation);
+        });
+        progress.redoAfter = 0;
+        // Another node cannot rely on this copy for the deletions that it has missed.
+        progress.forgottenThrough = progress.head;
+    }
+
+    private void store(SequencedOperation stored) throws SQLException {
+        changed = true;
+        StoreOperation operation = stored.decode();
+        if (operation instanceof StoreOperation.Append append) {
+            writer.append(stored, append);
+        } else if (operation instanceof StoreOperation.Import imported) {
+            writer.importRecord(stored, imported);
+        } else if (operation instanceof StoreOperation.Put put) {
+            keyed.put(stored, put);
+        } else if (!(operation instanceof StoreOperation.Notice)) {
+            database.update(
+                    "INSERT INTO deletions VALUES (?, ?, ?, ?)",
+                    stored.sequence(),
+                    stored.time(),
+                    stored.checksum(),
+                    stored.body());
+            delete(operation, stored.sequence());
+        }
+    }
+
+    private void delete(StoreOperation operation, long by) throws SQLException {
+        deleted = true;
+        if (operation instanceof StoreOperation.Replace replace) {
+            writer.replace(replace, by);
+        } else if (operation instanceof StoreOperation.Remove remove) {
+            writer.remove(remove, by);
+        } else if (operation instanceof StoreOperation.Trim trim) {
+            writer.trim(trim.archive(), new RecordPosition(trim.time(), trim.sequence()), by);
+        } else if (operation instanceof StoreOperation.Expire expire) {
+            writer.expire(expire.before(), by);
+        } else if (operation instanceof StoreOperation.Delete delete) {
+            keyed.delete(delete.owner(), delete.key(), delete.prefix(), by);
+        } else if (operation instanceof StoreOperation.DeleteOwner delete) {
+            keyed.delete(delete.owner(), "", true, by);
+            for (ArchiveName archive : catalog.namesOf(delete.owner())) {
+                writer.trim(archive, new RecordPosition(Long.MAX_VALUE, 0), by);
+            }
+        }
+        // A Clear needs no work here, because the caller replaces the whole file before it applies one.
+    }
+
+    /** Returns what this copy has of the operations in a range, in a batch of about {@code maxBytes}. The batch ends before a gap. */
+    public OperationBatch scan(long after, long last, int maxBytes) throws SQLException {
+        long through = Math.min(last, progress.availableThrough(after));
+        if (through <= after && last > after) {
+            throw new StoreException(StoreException.Reason.UNAVAILABLE, "this node lacks operation " + (after + 1));
+        }
+        List<SequencedOperation> operations = new ArrayList<>();
+        long[] bytes = {0};
+        database.visit(
+                SCAN,
+                row -> {
+                    SequencedOperation operation = OperationRows.verified(row);
+                    operations.add(operation);
+                    bytes[0] += operation.body().length;
+                    return bytes[0] < maxBytes;
+                },
+                after,
+                through);
+        long end = bytes[0] < maxBytes
+                ? through
+                : operations.get(operations.size() - 1).sequence();
+        return new OperationBatch(
+                operations, end, Math.max(progress.head, progress.sourceHead), progress.forgottenThrough);
+    }
+
+    public ArchivePage query(ArchiveQuery query) throws SQLException {
+        return reader.query(query);
+    }
+
+    /** Returns a page with version 0. */
+    public KeyedPage read(KeyQuery query) throws SQLException {
+        return keyed.read(query);
+    }
+
+    /** Returns the names of the archives after the given one, ordered by owner and name. */
+    public List<ArchiveName> archivesAfter(ArchiveName after, int max) throws SQLException {
+        return catalog.namesAfter(after, max);
+    }
+
+    /** Returns the owners of keyed records after the given one, in order. */
+    public List<String> keyOwnersAfter(String after, int max) throws SQLException {
+        return keyed.ownersAfter(after, max);
+    }
+
+    /** Returns the amount of data of one owner, or of all for null, which scans the tables of archives and owners. */
+    public StoreTotals totals(@Nullable String owner) throws SQLException {
+        catalog.save();
+        String filter = owner == null ? "?1 = ''" : "owner = ?1";
+        StoreTotals totals = database.first(
+                "SELECT * FROM (SELECT count(*), sum(records), sum(bytes) FROM archives WHERE detached = 0 AND "
+                        + filter + "), (SELECT sum(records), sum(bytes) FROM owners WHERE " + filter + ")",
+                row -> new StoreTotals(row.getLong(1), row.getLong(2), row.getLong(3), row.getLong(4), row.getLong(5)),
+                owner == null ? "" : owner);
+        return totals == null ? StoreTotals.NONE : totals;
+    }
+
+    /**
+     * Returns operations that remove at most about {@code maxRecords} records, which are older than {@code before} or
+     * the oldest of archives above {@code maxArchiveBytes}. Small operations keep other work from waiting.
+     */
+    public List<StoreOperation> overdueDeletions(long before, long maxArchiveBytes, int maxRecords)
+            throws SQLException {
+        if (database.number("SELECT 1 FROM records WHERE time < ? LIMIT 1", before) == 1) {
+            Long last = database.first(
+                    "SELECT time FROM records WHERE time < ? ORDER BY time LIMIT 1 OFFSET ?",
+                    row -> row.getLong(1),
+                    before,
+                    maxRecords);
+            // The records of deleted archives remain until they have been purged, and would be selected again.
+            return writer.hasDetached()
+                    ? List.of()
+                    : List.of(new StoreOperation.Expire(last == null ? before : last + 1));
+        }
+        List<StoreOperation> trims = new ArrayList<>();
+        List<ArchiveCatalog.Counters> oversized = catalog.largerThan(maxArchiveBytes, maxRecords / 100);
+        for (ArchiveCatalog.Counters archive : oversized) {
+            RecordPosition through =
+                    writer.trimPosition(archive, archive.bytes - maxArchiveBytes, maxRecords / oversized.size());
+            if (through != null) {
+                trims.add(new StoreOperation.Trim(archive.name, through.time(), through.sequence()));
+            }
+        }
+        return trims;
+    }
+
+    /** Forgets some of the deletions before a time. A node that has missed one of them must copy the whole store. */
+    public void forgetDeletions(long before) throws SQLException {
+        long[] found = {0};
+        database.visit("SELECT sequence, time FROM deletions ORDER BY sequence LIMIT " + FORGET_BATCH, row -> {
+            boolean old = row.getLong(2) < before;
+            found[0] = old ? row.getLong(1) : found[0];
+            return old;
+        });
+        long last = found[0];
+        if (last > 0 && isComplete()) {
+            database.update("DELETE FROM deletions WHERE sequence <= ?", last);
+            progress.forgottenThrough = Math.max(progress.forgottenThrough, last);
+            changed = true;
+            deleted = true;
+        }
+    }
+
+    public boolean hasBackgroundWork() {
+        return needsRedo() || writer.hasDetached() || freePages > MAX_FREE_PAGES;
+    }
+
+    private boolean needsRedo() {
+        return progress.redoAfter != CopyProgress.NO_REDO && progress.firstGap() == null;
+    }
+
+    /** Does a few milliseconds of background work: repeats deletions, purges deleted archives, or shrinks the file. */
+    public void backgroundStep() throws SQLException {
+        if (needsRedo()) {
+            List<SequencedOperation> deletions = database.list(
+                    "SELECT " + OperationRows.COLUMNS + " FROM deletions WHERE sequence > ? ORDER BY sequence LIMIT "
+                            + REDO_BATCH,
+                    OperationRows::verified,
+                    progress.redoAfter);
+            for (SequencedOperation deletion : deletions) {
+                delete(deletion.decode(), deletion.sequence());
+            }
+            progress.redoAfter = deletions.size() < REDO_BATCH
+                    ? CopyProgress.NO_REDO
+                    : deletions.get(REDO_BATCH - 1).sequence();
+            changed = true;
+        } else if (writer.hasDetached()) {
+            boolean purged = writer.purgeDetached();
+            changed |= purged;
+            deleted |= purged;
+        } else if (freePages > MAX_FREE_PAGES) {
+            database.execute("PRAGMA incremental_vacuum(" + VACUUM_PAGES + ")");
+            freePages -= VACUUM_PAGES;
+            changed = true;
+            deleted = true;
+        }
+    }
+
+    /** Makes all changes durable. Afterwards no file contains the content of the records that they removed. */
+    public void commit() throws SQLException {
+        if (!changed) {
+            return;
+        }
+        catalog.save();
+        progress.save();
+        if (deleted) {
+            database.commitAndTruncateLog();
+        } else {
+            database.commit();
+        }
+        changed = false;
+        deleted = false;
+        measure();
+    }
+
+    private void measure() throws SQLException {
+        freePages = database.number("PRAGMA freelist_count");
+        usedBytes = (database.number("PRAGMA page_count") - freePages) * SqliteDatabase.PAGE_BYTES;
+    }
+
+    /** Closes the file and discards the changes since the last commit. */
+    @Override
+    public void close() throws SQLException {
+        database.close();
+    }
+}

@@ -1,0 +1,78 @@
+package org.trestle.store.sqlite;
+
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.store.codec.SequencedOperation;
+
+/** Reads the intact rows of a damaged file. It uses no index, and skips over the pages that it cannot read. */
+final class StoreSalvage {
+    private static final Logger LOG = LoggerFactory.getLogger(StoreSalvage.class);
+
+    /** No operation has a higher number. */
+    private static final long MAX_SEQUENCE = 1L << 48;
+
+    private static final int SINGLE_STEPS = 1_000;
+
+    /** Receives the operations, table by table. */
+    interface Receiver {
+        void accept(SequencedOperation operation) throws SQLException;
+    }
+
+    private StoreSalvage() {}
+
+    static void read(Path file, Receiver receiver) throws SQLException {
+        SqliteDatabase database;
+        try {
+            database = SqliteDatabase.open(file);
+        } catch (SQLException failure) {
+            if (!StoreDamageException.isDamage(failure)) {
+                throw failure;
+            }
+            LOG.warn("nothing can be salvaged from {}: {}", file, failure.getMessage());
+            return;
+        }
+        try (database) {
+            for (String table : List.of("records", "keyed", "deletions")) {
+                readTable(database, table, receiver);
+            }
+        }
+    }
+
+    private static void readTable(SqliteDatabase database, String table, Receiver receiver) throws SQLException {
+        long after = 0;
+        long failures = 0;
+        long lastIntact = 0;
+        while (after < MAX_SEQUENCE) {
+            SequencedOperation next;
+            try {
+                next = next(database, table, after);
+            } catch (SQLException failure) {
+                if (!StoreDamageException.isDamage(failure)) {
+                    throw failure;
+                }
+                // The steps grow slowly, so that few intact rows behind the damage are skipped with it.
+                after += ++failures < SINGLE_STEPS ? 1 : (after - lastIntact) / SINGLE_STEPS + 1;
+                continue;
+            }
+            if (next == null) {
+                return;
+            }
+            failures = 0;
+            after = Math.max(after + 1, next.sequence());
+            lastIntact = after;
+            receiver.accept(next);
+        }
+    }
+
+    private static @Nullable SequencedOperation next(SqliteDatabase database, String table, long after)
+            throws SQLException {
+        return database.first(
+                "SELECT " + OperationRows.COLUMNS + " FROM " + table + " WHERE sequence > ? ORDER BY sequence LIMIT 1",
+                OperationRows::verified,
+                after);
+    }
+}
