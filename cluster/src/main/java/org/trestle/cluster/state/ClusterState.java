@@ -50,6 +50,7 @@ public final class ClusterState implements StateMachine {
     private final NodeView nodes = new NodeView();
     private final Listeners<Runnable> settled = new Listeners<>();
     private final RecordSequencer records = new RecordSequencer(tables);
+    private final FeatureLevel.LowestCache lowestLevel = new FeatureLevel.LowestCache();
     private final long heap;
     private volatile long appliedIndex;
 
@@ -226,7 +227,7 @@ public final class ClusterState implements StateMachine {
 
     /** Returns the feature level that all members support; see {@link FeatureLevel}. Thread-safe. */
     public int level() {
-        return FeatureLevel.lowest(nodes.members(), tables.table(StateBudget.TABLE));
+        return lowestLevel.get(nodes.members(), tables.table(StateBudget.TABLE));
     }
 
     /**

@@ -1,5 +1,6 @@
 package org.trestle.cluster.state;
 
+import java.util.regex.Pattern;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +27,7 @@ final class FeatureLevel {
 
     private static final int FIRST = 1;
     private static final String PREFIX = "level/";
+    private static final Pattern NUMBER = Pattern.compile("[1-9][0-9]{0,5}");
 
     private FeatureLevel() {}
 
@@ -50,8 +52,25 @@ final class FeatureLevel {
                 .orElse(FIRST);
     }
 
+    /** Remembers the lowest level until the members or the rows change, because routing asks for it often. Thread-safe. */
+    static final class LowestCache {
+        private record Entry(List<MemberRecord> members, SortedRows rows, int level) {}
+
+        private volatile @Nullable Entry last;
+
+        @SuppressWarnings("ReferenceEquality") // Both arguments are immutable, and a change replaces them.
+        int get(List<MemberRecord> members, SortedRows rows) {
+            Entry entry = last;
+            if (entry == null || entry.members() != members || entry.rows() != rows) {
+                entry = new Entry(members, rows, lowest(members, rows));
+                last = entry;
+            }
+            return entry.level();
+        }
+    }
+
     static int of(@Nullable Row row) {
         String text = row == null ? "" : new String(row.value(), StandardCharsets.US_ASCII);
-        return text.matches("[1-9][0-9]{0,5}") ? Integer.parseInt(text) : FIRST;
+        return NUMBER.matcher(text).matches() ? Integer.parseInt(text) : FIRST;
     }
 }
