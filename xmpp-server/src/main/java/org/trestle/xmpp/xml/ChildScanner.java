@@ -21,11 +21,9 @@ final class ChildScanner {
     }
 
     private XmlLimits limits;
-    private final RawTag tag;
     private final PrefixTracker prefixes;
-    private final OpenElementStack open = new OpenElementStack();
-    private final ChildTagIndex firstTags = new ChildTagIndex();
-    private final DistinctNameLimiter names = new DistinctNameLimiter();
+    /** Null between elements. */
+    private @Nullable ScanWorkspace workspace;
 
     private byte[] streamName = NO_CONTENT;
     private boolean emptyHeader;
@@ -43,13 +41,14 @@ final class ChildScanner {
 
     ChildScanner(XmlLimits limits) {
         this.limits = limits;
-        this.tag = new RawTag(limits);
         this.prefixes = new PrefixTracker(limits);
     }
 
     void withLimits(XmlLimits limits) {
         this.limits = limits;
-        tag.withLimits(limits);
+        if (workspace != null) {
+            workspace.tag().withLimits(limits);
+        }
         prefixes.withLimits(limits);
     }
 
@@ -78,15 +77,23 @@ final class ChildScanner {
         tagFrom = 0;
         quote = 0;
         startTag = null;
-        tag.releaseBuffer();
-        open.clear();
-        firstTags.clear();
-        names.clear();
+        if (workspace != null) {
+            workspace.release();
+            workspace = null;
+        }
         prefixes.leaveChild();
+    }
+
+    private ScanWorkspace workspace() {
+        if (workspace == null) {
+            workspace = ScanWorkspace.borrow(limits);
+        }
+        return workspace;
     }
 
     /** Scans to the end of the element or header, or to {@code stop}. Returns true if the end was reached. */
     boolean scan(byte[] in, int base, int stop, boolean child) {
+        RawTag tag = workspace().tag();
         while (true) {
             if (inside == Inside.TAG) {
                 if (!scanTag(in, base, stop)) {
@@ -179,6 +186,8 @@ final class ChildScanner {
 
     /** Processes the tag that was just read. Returns true if it ends the first-level element. */
     private boolean tagDone(byte[] in, int base) {
+        RawTag tag = workspace().tag();
+        OpenElementStack open = workspace().open();
         int level = open.size();
         if (tag.end) {
             return level == 0 ? streamEnd(in) : endTag(in, base, level);
@@ -194,7 +203,7 @@ final class ChildScanner {
             contentFrom = at;
             contentTo = at;
         } else if (level == 1) {
-            firstTags.add(tagFrom, at);
+            workspace().firstTags().add(tagFrom, at);
         }
         if (tag.empty) {
             prefixes.leave(level);
@@ -205,6 +214,8 @@ final class ChildScanner {
     }
 
     private void count(byte[] in) {
+        RawTag tag = workspace().tag();
+        DistinctNameLimiter names = workspace().names();
         names.add(in, tag.nameFrom, tag.nameTo, limits.maxNames());
         for (int i = 0; i < tag.attributes; i++) {
             names.add(in, tag.names[i], tag.nameEnds[i], limits.maxNames());
@@ -212,7 +223,8 @@ final class ChildScanner {
     }
 
     private boolean endTag(byte[] in, int base, int level) {
-        if (!open.popIf(in, base, tag.nameFrom, tag.nameTo)) {
+        RawTag tag = workspace().tag();
+        if (!workspace().open().popIf(in, base, tag.nameFrom, tag.nameTo)) {
             throw XmlViolationException.notWellFormed("an end tag does not match its start tag");
         }
         if (level == 1) {
@@ -224,6 +236,7 @@ final class ChildScanner {
     }
 
     private boolean streamEnd(byte[] in) {
+        RawTag tag = workspace().tag();
         if (!Arrays.equals(in, tag.nameFrom, tag.nameTo, streamName, 0, streamName.length)) {
             throw XmlViolationException.notWellFormed("an end tag does not match the stream header");
         }
@@ -233,6 +246,7 @@ final class ChildScanner {
 
     /** Returns the stream header, which must have been scanned completely. */
     StartTag header(byte[] in, int base) {
+        RawTag tag = workspace().tag();
         if (tag.end) {
             throw XmlViolationException.notWellFormed("an end tag before the stream header");
         }
@@ -244,6 +258,7 @@ final class ChildScanner {
     }
 
     private StartTag tag(byte[] in, int base) {
+        RawTag tag = workspace().tag();
         String defaultNamespace = prefixes.namespace(in, base, 0, 0);
         String namespace = tag.colon < 0 ? defaultNamespace : prefixes.namespace(in, base, tag.nameFrom, tag.colon);
         List<Attribute> attributes = new ArrayList<>(tag.attributes);
@@ -265,7 +280,16 @@ final class ChildScanner {
         List<PrefixTracker.Declaration> needed = prefixes.needed();
         byte[] content = needed.isEmpty()
                 ? Arrays.copyOfRange(in, base + contentFrom, base + contentTo)
-                : firstTags.redeclare(in, base, contentFrom, contentTo, needed, tag, limits.maxBytes());
+                : workspace()
+                        .firstTags()
+                        .redeclare(
+                                in,
+                                base,
+                                contentFrom,
+                                contentTo,
+                                needed,
+                                workspace().tag(),
+                                limits.maxBytes());
         return new Token.Child(start, content);
     }
 }

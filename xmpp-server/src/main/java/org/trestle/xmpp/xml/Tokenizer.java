@@ -1,6 +1,7 @@
 package org.trestle.xmpp.xml;
 
 import io.netty.buffer.ByteBuf;
+import io.netty.util.concurrent.FastThreadLocal;
 import java.nio.charset.StandardCharsets;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -17,8 +18,15 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Tokenizer {
     private static final byte[] NOTHING = new byte[0];
-    /** The largest buffer that an idle stream keeps. A larger one is released as soon as it is empty. */
+    /** The largest buffer that is kept for reuse once it is empty. */
     private static final int MAX_RETAINED_BYTES = 4096;
+    /** An idle stream has no buffer. It leaves its empty buffer here for the next stream that the thread reads. */
+    private static final FastThreadLocal<byte[]> SPARE_BUFFER = new FastThreadLocal<>() {
+        @Override
+        protected byte[] initialValue() {
+            return NOTHING;
+        }
+    };
 
     private static final int MAX_DECLARATION_BYTES = 256;
 
@@ -121,9 +129,10 @@ public final class Tokenizer {
         } else if (token == null && start == end) {
             start = 0;
             end = 0;
-            if (buffer.length > MAX_RETAINED_BYTES) {
-                buffer = NOTHING;
+            if (buffer.length > 0 && buffer.length <= MAX_RETAINED_BYTES) {
+                SPARE_BUFFER.set(buffer);
             }
+            buffer = NOTHING;
         }
         return token;
     }
@@ -245,6 +254,10 @@ public final class Tokenizer {
     }
 
     private void makeRoom(int length) {
+        if (buffer.length == 0 && length > 0) {
+            buffer = SPARE_BUFFER.get();
+            SPARE_BUFFER.set(NOTHING);
+        }
         if (buffer.length - end >= length) {
             return;
         }

@@ -12,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -31,6 +32,52 @@ final class TokenizerTest {
                 "<xml:a><b xmlns='u'/></xml:a>")) {
             assertEquals(text, Element.parse(text).toString());
         }
+    }
+
+    @Test
+    void anIdleStreamKeepsNoBuffer() {
+        Tokenizer tokenizer = new Tokenizer(LIMITS);
+        assertEquals(
+                2,
+                drain(tokenizer, HEADER + "<presence><status>" + "x".repeat(1500) + "</status></presence>")
+                        .size());
+        assertEquals(0, tokenizer.capacity());
+    }
+
+    /** The streams of a thread share their buffers and their scanning state while they are between elements. */
+    @Test
+    void streamsThatTakeTurnsOnOneThreadDoNotAffectEachOther() {
+        List<String> streams = List.of(
+                HEADER + "<a x='1'><b><c>one</c></b></a><d/><e><f y='2'/></e>",
+                HEADER + "<g><h/></g><i xmlns:p='u'><p:j><k>two</k></p:j></i><l><m></n>",
+                HEADER + "<o/><q>" + "three".repeat(30) + "</q><r><s/></r></stream:stream>");
+        for (int seed = 0; seed < 100; seed++) {
+            SplittableRandom random = new SplittableRandom(seed);
+            List<Tokenizer> tokenizers =
+                    streams.stream().map(text -> new Tokenizer(LIMITS)).toList();
+            List<List<String>> found = streams.stream()
+                    .<List<String>>map(text -> new ArrayList<>())
+                    .toList();
+            int[] positions = new int[streams.size()];
+            for (int turn = 0; turn < 500; turn++) {
+                int i = random.nextInt(streams.size());
+                int end = Math.min(streams.get(i).length(), positions[i] + 1 + random.nextInt(12));
+                found.get(i).addAll(drain(tokenizers.get(i), streams.get(i).substring(positions[i], end)));
+                positions[i] = end;
+            }
+            for (int i = 0; i < streams.size(); i++) {
+                assertEquals(drain(new Tokenizer(LIMITS), streams.get(i)), found.get(i), "seed " + seed);
+            }
+        }
+    }
+
+    private static List<String> drain(Tokenizer tokenizer, String input) {
+        tokenizer.append(input.getBytes(StandardCharsets.UTF_8));
+        List<String> found = new ArrayList<>();
+        for (Token token = tokenizer.next(); token != null; token = tokenizer.next()) {
+            found.add(token instanceof Token.Child child ? child.tag() + content(child) : token.toString());
+        }
+        return found;
     }
 
     @Test

@@ -100,7 +100,7 @@ final class WebSocketFrameParser {
         if (rest) {
             return violation("a frame must contain only one element");
         }
-        tokenizer.next(); // A call that finds no further token makes the tokenizer release a large buffer.
+        tokenizer.next(); // A call that finds no further token makes the tokenizer release its buffer.
         StartTag tag = child.tag();
         if (tag.is("close", FRAMING)) {
             return new Token.Close();

@@ -1,0 +1,44 @@
+package org.trestle.xmpp.xml;
+
+import io.netty.util.concurrent.FastThreadLocal;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The state that a {@link ChildScanner} needs only while it is inside an element. Most streams are between elements, so
+ * a scanner borrows a workspace from its thread, and an idle stream has none of its own.
+ */
+record ScanWorkspace(RawTag tag, OpenElementStack open, ChildTagIndex firstTags, DistinctNameLimiter names) {
+    private static final FastThreadLocal<Spare> SPARE = new FastThreadLocal<>() {
+        @Override
+        protected Spare initialValue() {
+            return new Spare();
+        }
+    };
+
+    private static final class Spare {
+        @Nullable
+        ScanWorkspace workspace;
+    }
+
+    /** Returns an empty workspace, which belongs to the caller until it calls {@link #release}. */
+    static ScanWorkspace borrow(XmlLimits limits) {
+        Spare spare = SPARE.get();
+        ScanWorkspace workspace = spare.workspace;
+        if (workspace == null) {
+            return new ScanWorkspace(
+                    new RawTag(limits), new OpenElementStack(), new ChildTagIndex(), new DistinctNameLimiter());
+        }
+        spare.workspace = null;
+        workspace.tag.withLimits(limits);
+        return workspace;
+    }
+
+    /** Clears the workspace and leaves it to the next borrower on this thread. */
+    void release() {
+        tag.releaseBuffer();
+        open.clear();
+        firstTags.clear();
+        names.clear();
+        SPARE.get().workspace = this;
+    }
+}
