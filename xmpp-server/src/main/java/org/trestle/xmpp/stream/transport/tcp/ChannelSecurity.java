@@ -94,7 +94,10 @@ final class ChannelSecurity implements TransportSecurity {
                 true,
                 plainAllowed,
                 new TlsBindings(session, exporterSecret),
-                certificates(session),
+                // Asking for a certificate that was not requested would throw an exception in every login.
+                tls.engine().getWantClientAuth() || tls.engine().getNeedClientAuth()
+                        ? certificates(session)
+                        : List.of(),
                 peer,
                 "",
                 connection.peer().edge());
