@@ -5,7 +5,6 @@ import java.io.DataOutput;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
-import java.util.HexFormat;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 
@@ -90,7 +89,7 @@ final class StateEncoding {
     }
 
     static NodeId node(DataInput in) throws IOException {
-        return new NodeId(HexFormat.of().toHexDigits(in.readLong()));
+        return DecodedNodeIds.of(in.readLong());
     }
 
     static void address(DataOutput out, NodeAddress address) throws IOException {
