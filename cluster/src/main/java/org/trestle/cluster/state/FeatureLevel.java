@@ -1,8 +1,8 @@
 package org.trestle.cluster.state;
 
-import java.util.regex.Pattern;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;

@@ -35,6 +35,8 @@ final class StateBudget {
      */
     private static final int ACCOUNT_SHARE_DIVISOR = 16;
 
+    private static final long LARGE_STATE_BYTES = 600L << 20;
+
     private static final long MIN_ACCOUNT_BYTES = 2L << 20;
 
     private static final StateShare[] SHARES = StateShare.values();
@@ -112,7 +114,7 @@ final class StateBudget {
             return null;
         }
         refusals.accept(share.resource);
-        long max = percent(share.maxPercent);
+        long max = maxOf(share);
         return held(share) + growth > max
                 ? full(share.label + " take ", held(share), max, share)
                 : full("the replicated state takes ", totalFor(share), percent(share.totalPercent), share);
@@ -121,7 +123,13 @@ final class StateBudget {
     /** Returns how many bytes a kind of content may use while the other kinds keep their current sizes. */
     private long limitOf(StateShare share) {
         long remaining = percent(share.totalPercent) - totalFor(share) + held(share);
-        return Math.min(percent(share.maxPercent), Math.max(percent(share.guaranteedPercent), remaining));
+        return Math.min(maxOf(share), Math.max(percent(share.guaranteedPercent), remaining));
+    }
+
+    /** The state stops growing with the heap at 1 GiB, so rooms get a larger part of a large state. */
+    private long maxOf(StateShare share) {
+        long extra = share == StateShare.ROOMS ? Math.max(0, limit - LARGE_STATE_BYTES) / 4 : 0;
+        return percent(share.maxPercent) + extra;
     }
 
     private long percent(int percent) {

@@ -103,6 +103,14 @@ final class StateBudgetTest {
     }
 
     @Test
+    void roomsGetALargerPartOfTheLargestState() {
+        recordLimit(A, 1 << 30);
+        recordLimit(B, 1 << 30);
+
+        assertEquals(310, machine.state.budget().use(Resource.STATE_ROOMS).limit() >> 20);
+    }
+
+    @Test
     void roomsKeepTheirGuaranteeWhenEverythingElseIsFull() {
         recordLimit(A, 50 << 20);
         recordLimit(B, 50 << 20);
