@@ -21,8 +21,6 @@ abstract class TrafficWorkload implements Workload<XmppBenchmarkServer> {
     private static final int GROWTH_FACTOR = 10;
     private static final int MINUTE_SECONDS = 60;
     private static final int SETTLE_SECONDS = 3;
-    /** Prosody is interpreted and ejabberd is compiled when it is loaded, so a short warm-up is sufficient for them. */
-    static final int MAX_PEER_WARM_UP_SECONDS = 5;
 
     private static final double SATURATED_TARGET = 0.33;
     private static final double LIGHT_TARGET = 1.0;
@@ -67,13 +65,12 @@ abstract class TrafficWorkload implements Workload<XmppBenchmarkServer> {
 
     @Override
     public Sample run(XmppBenchmarkServer server) throws IOException {
-        boolean trestle = server instanceof TrestleXmppServer;
         try (LoadGenerator generator = new LoadGenerator()) {
             TrafficDriver driver = new TrafficDriver(generator, server.processes());
             driver.add(open(generator, server, 0, conversations));
             driver.saturate(conversations);
-            TrafficMeasurement secondMinute = warmUp(
-                    generator, driver, trestle ? warmUpSeconds : Math.min(warmUpSeconds, MAX_PEER_WARM_UP_SECONDS));
+            TrafficMeasurement secondMinute =
+                    warmUp(generator, driver, server.warmUp(warmUpSeconds).toSeconds());
             driver.drain();
 
             List<SecondaryResult> results = new ArrayList<>();
@@ -82,7 +79,7 @@ abstract class TrafficWorkload implements Workload<XmppBenchmarkServer> {
             if (secondMinute != null) {
                 results.add(ratio("second minute after a start", secondMinute, saturated, SECOND_MINUTE_TARGET));
             }
-            if (trestle && options.runs("growth")) {
+            if (server instanceof TrestleXmppServer && options.runs("growth")) {
                 driver.add(open(generator, server, conversations, (GROWTH_FACTOR - 1) * conversations));
                 driver.saturate(conversations);
                 generator.pause(Duration.ofSeconds(Math.min(warmUpSeconds, options.seconds())));
@@ -95,7 +92,7 @@ abstract class TrafficWorkload implements Workload<XmppBenchmarkServer> {
     }
 
     /** Returns the measurement of the second minute, if the server is new and the warm-up is long enough. */
-    private @Nullable TrafficMeasurement warmUp(LoadGenerator generator, TrafficDriver driver, int seconds)
+    private @Nullable TrafficMeasurement warmUp(LoadGenerator generator, TrafficDriver driver, long seconds)
             throws IOException {
         if (!needsFreshServer() || seconds < 2 * MINUTE_SECONDS) {
             generator.pause(Duration.ofSeconds(seconds));

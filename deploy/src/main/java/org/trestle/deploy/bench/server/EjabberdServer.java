@@ -54,7 +54,9 @@ public final class EjabberdServer implements XmppBenchmarkServer {
         SelfSignedCertificate.join(key, certificate, both);
         Path config = directory.resolve("ejabberd.yml");
         Files.writeString(
-                config, String.format(Locale.ROOT, """
+                config,
+                String.format(
+                        Locale.ROOT, """
                 hosts: ["%1$s"]
                 loglevel: warning
                 certfiles: ["%2$s"]
@@ -99,7 +101,25 @@ public final class EjabberdServer implements XmppBenchmarkServer {
                   mod_stream_mgmt: {}
                   mod_vcard: {}
                   mod_version: {}
-                """, DOMAIN, both, CLIENTS, COMPONENTS, SECRET, HTTP, WEB));
+                  %8$s
+                """, DOMAIN, both, CLIENTS, COMPONENTS, SECRET, HTTP, WEB, archiveOptions()));
+        rostersCreated = false;
+        startAgain();
+    }
+
+    /** Returns the last module of the configuration, and the options that it needs. */
+    private String archiveOptions() {
+        return switch (settings.archives()) {
+            case OFF -> "";
+            case DEFAULT_STORE -> "mod_mam: { default: always }";
+            case SQLITE ->
+                "mod_mam: { default: always, db_type: sql }\nsql_type: sqlite\nsql_database: \"" + archiveFile() + "\"";
+        };
+    }
+
+    @Override
+    public void startAgain() throws IOException {
+        Path config = directory.resolve("ejabberd.yml");
         Path log = directory.resolve("log");
         // Bypass ejabberdctl, which switches the user and lowers the limit on open files.
         ProcessBuilder builder = new ProcessBuilder(
@@ -132,7 +152,6 @@ public final class EjabberdServer implements XmppBenchmarkServer {
         process.awaitPort(new InetSocketAddress("127.0.0.1", HTTP));
         process.awaitPort(clients());
         process.awaitPort(components());
-        rostersCreated = false;
         process.awaitPort(new InetSocketAddress("127.0.0.1", READY));
     }
 
@@ -199,6 +218,21 @@ public final class EjabberdServer implements XmppBenchmarkServer {
             Thread.currentThread().interrupt();
             throw new IOException(interrupted);
         }
+    }
+
+    @Override
+    public ServerSettings settings() {
+        return settings;
+    }
+
+    @Override
+    public Path archiveFile() {
+        return directory.resolve("ejabberd.sqlite");
+    }
+
+    @Override
+    public void shutDown() throws IOException {
+        process.stop();
     }
 
     @Override

@@ -88,6 +88,7 @@ public final class ProsodyServer implements XmppBenchmarkServer {
                 authentication = "internal_hashed"
                 ssl = { key = "%4$s"; certificate = "%5$s" }
                 VirtualHost "%6$s"
+                  %10$s
                 Component "bridge1.%6$s"
                   component_secret = "%7$s"
                 Component "bridge2.%6$s"
@@ -103,9 +104,19 @@ public final class ProsodyServer implements XmppBenchmarkServer {
                         DOMAIN,
                         SECRET,
                         WEB,
-                        ROOMS));
-        Path log = directory.resolve("log");
-        process.start(new ProcessBuilder("prosody", "-F", "--config", config.toString()), log);
+                        ROOMS,
+                        switch (settings.archives()) {
+                            case OFF -> "";
+                            case DEFAULT_STORE -> "modules_enabled = { 'mam' }";
+                            case SQLITE -> "modules_enabled = { 'mam' }; storage = { archive = 'sql' }";
+                        }));
+        startAgain();
+    }
+
+    @Override
+    public void startAgain() throws IOException {
+        String config = directory.resolve("prosody.cfg.lua").toString();
+        process.start(new ProcessBuilder("prosody", "-F", "--config", config), directory.resolve("log"));
         process.awaitPort(clients());
         process.awaitPort(components());
     }
@@ -148,6 +159,21 @@ public final class ProsodyServer implements XmppBenchmarkServer {
     @Override
     public void createRosters() {
         // The roster files were written before the server started.
+    }
+
+    @Override
+    public ServerSettings settings() {
+        return settings;
+    }
+
+    @Override
+    public Path archiveFile() {
+        return directory.resolve("data/prosody.sqlite");
+    }
+
+    @Override
+    public void shutDown() throws IOException {
+        process.stop();
     }
 
     @Override

@@ -9,11 +9,18 @@ import java.util.stream.Stream;
  *
  * @param singleAddress whether the server must accept clients without TLS that all come from one address. Such a server
  *     also has the {@link RosterAccounts}.
- * @param archives whether the server archives messages between accounts (XEP-0313)
+ * @param archives whether and where the server archives messages between accounts (XEP-0313)
  */
-public record ServerSettings(boolean singleAddress, boolean archives) {
-    public static final ServerSettings SINGLE_ADDRESS = new ServerSettings(true, false);
-    public static final ServerSettings WITHOUT_ARCHIVES = new ServerSettings(false, false);
+public record ServerSettings(boolean singleAddress, Archives archives) {
+    /** The store for archived messages. Trestle's default store is SQLite. */
+    public enum Archives {
+        OFF,
+        DEFAULT_STORE,
+        SQLITE
+    }
+
+    public static final ServerSettings SINGLE_ADDRESS = new ServerSettings(true, Archives.OFF);
+    public static final ServerSettings WITHOUT_ARCHIVES = new ServerSettings(false, Archives.OFF);
 
     /** Returns the local parts of all accounts. */
     List<String> accounts() {

@@ -4,6 +4,7 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -53,7 +54,7 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
         this(nameOf(nodes), distribution, directory, nodes, true, settings);
     }
 
-    private TrestleXmppServer(
+    public TrestleXmppServer(
             String name, Path distribution, Path directory, int nodes, boolean allTraffic, ServerSettings settings) {
         this.settings = settings;
         this.name = name;
@@ -85,12 +86,7 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
     public void start() throws IOException {
         ServerProcess.recreateDirectory(directory);
         rostersCreated = false;
-        for (int i = 0; i < nodes.size(); i++) {
-            launch(i);
-        }
-        for (int i = 0; i < nodes.size(); i++) {
-            nodes.get(i).awaitPort(new InetSocketAddress(host(i), COMPONENTS));
-        }
+        startAgain();
         runCommand(0, "", "domain", DOMAIN);
         if (nodes.size() > 1) {
             runCommand(0, "", "cluster", "initialize");
@@ -129,6 +125,16 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
         Files.writeString(csv, contacts);
         runCommand(0, "", "user", "import-contacts", csv.toString());
         rostersCreated = true;
+    }
+
+    @Override
+    public void startAgain() throws IOException {
+        for (int i = 0; i < nodes.size(); i++) {
+            launch(i);
+        }
+        for (int i = 0; i < nodes.size(); i++) {
+            nodes.get(i).awaitPort(new InetSocketAddress(host(i), COMPONENTS));
+        }
     }
 
     private void launch(int node) throws IOException {
@@ -210,6 +216,32 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
                 data(node).toString());
         builder.command().addAll(List.of(arguments));
         return ServerProcess.run(builder, input);
+    }
+
+    @Override
+    public Duration warmUp(int seconds) {
+        return Duration.ofSeconds(seconds);
+    }
+
+    @Override
+    public ServerSettings settings() {
+        return settings;
+    }
+
+    @Override
+    public Path archiveFile() throws IOException {
+        try (Stream<Path> files = Files.list(data(0).resolve("store"))) {
+            return files.filter(file -> file.toString().endsWith(".db"))
+                    .findFirst()
+                    .orElseThrow(() -> new IOException("the first node has no store"));
+        }
+    }
+
+    @Override
+    public void shutDown() throws IOException {
+        for (ServerProcess node : nodes) {
+            node.stop();
+        }
     }
 
     @Override

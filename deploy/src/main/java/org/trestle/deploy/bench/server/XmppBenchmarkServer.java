@@ -2,6 +2,8 @@ package org.trestle.deploy.bench.server;
 
 import java.io.IOException;
 import java.net.InetSocketAddress;
+import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import org.trestle.deploy.bench.BenchmarkServer;
 import org.trestle.deploy.bench.ResourceUsage;
@@ -16,6 +18,25 @@ public interface XmppBenchmarkServer extends BenchmarkServer {
     String PASSWORD = "benchpw1";
     String SECRET = "s3cr3t0000000000Ab1";
     int USERS = 1000;
+
+    ServerSettings settings();
+
+    /** Stops the server gracefully and keeps its data. */
+    void shutDown() throws IOException;
+
+    /** Starts the server with the data that {@link #shutDown} has kept. */
+    void startAgain() throws IOException;
+
+    /** Returns the SQLite database with the archived messages, if the settings select that store. */
+    Path archiveFile() throws IOException;
+
+    /**
+     * Returns how long this server warms up if Trestle warms up for the given time. Prosody is interpreted and ejabberd is
+     * compiled when it is loaded, so a few seconds are sufficient for them.
+     */
+    default Duration warmUp(int trestleSeconds) {
+        return Duration.ofSeconds(Math.min(trestleSeconds, 5));
+    }
 
     /** Returns the address for clients, with or without STARTTLS. */
     InetSocketAddress clients();

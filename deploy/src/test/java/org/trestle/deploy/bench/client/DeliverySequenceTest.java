@@ -1,9 +1,10 @@
 package org.trestle.deploy.bench.client;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import static org.junit.jupiter.api.Assertions.assertEquals;
 
 final class DeliverySequenceTest {
     private static List<String> failuresOf(int... numbers) {

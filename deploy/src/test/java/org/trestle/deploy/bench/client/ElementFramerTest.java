@@ -1,12 +1,13 @@
 package org.trestle.deploy.bench.client;
 
-import java.util.List;
-import java.util.SplittableRandom;
-import java.util.ArrayList;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import io.netty.buffer.Unpooled;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
-import static org.junit.jupiter.api.Assertions.assertEquals;
 
 final class ElementFramerTest {
     private static final List<String> ELEMENTS = List.of(
