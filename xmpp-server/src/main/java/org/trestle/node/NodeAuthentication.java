@@ -49,7 +49,7 @@ final class NodeAuthentication {
         clusterKey = new ClusterKey(cluster.tables(), runtime.random);
         ExecutorService cleaner = cleanupThread();
         started.add("cleanup thread", cleaner::shutdownNow);
-        DeletedNameCleanup cleanup = new DeletedNameCleanup(cluster, timers, cleaner, runtime.metrics);
+        DeletedNameCleanup cleanup = new DeletedNameCleanup(cluster, runtime.store, timers, cleaner, runtime.metrics);
         started.add("cleanup of deleted accounts", cleanup);
         accounts = new TableAccounts(
                 cluster.tables(),

@@ -56,6 +56,11 @@ public final class TableCatalog {
             Map.entry("archive-senders", LIVE_STATE),
             Map.entry("of-account.reserved-addresses", LIVE_STATE),
 
+            // Publish-subscribe. The durable tables are indexes of the records in the store.
+            Map.entry("pubsub-nodes", DURABLE_STATE),
+            Map.entry("of-account.pubsub-members", DURABLE_STATE),
+            Map.entry("of-account.avatar", DURABLE_STATE),
+            Map.entry("of-account.pubsub-remote", LIVE_STATE),
             // Rooms. The kind applies to the rows of persistent rooms; all rows of a temporary room are live state.
             Map.entry("room-services", CONFIGURATION),
             Map.entry("rooms", CONFIGURATION),

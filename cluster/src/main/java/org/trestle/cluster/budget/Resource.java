@@ -35,6 +35,10 @@ public enum Resource {
             "stanzas that await delivery or a failover",
             "connect missing call bridges, or " + Remedy.MORE_HEAP),
     PRESENCE_TRACKING(Unit.BYTES, "tracking which sessions have seen whose presence", Remedy.MORE_HEAP),
+    PUBSUB_REQUESTS(
+            Unit.BYTES,
+            "PEP, vCard and publish-subscribe requests that await the store",
+            "check the disks of the nodes, or " + Remedy.MORE_HEAP),
     BUS_FRAMES(
             Unit.BYTES,
             "stanzas in flight to other nodes",

@@ -4,17 +4,24 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
 
 /** Runs the asynchronous operations of each account one at a time, in the order of their arrival on this node. Thread-safe. */
 public final class AccountTaskQueue {
-    private final Map<BareJid, CompletableFuture<?>> last = new ConcurrentHashMap<>();
+    private final Map<Jid, CompletableFuture<?>> last = new ConcurrentHashMap<>();
 
     public <T> CompletionStage<T> submit(BareJid account, Supplier<CompletionStage<T>> work) {
+        return submit(account, new CompletableFuture<>().defaultExecutor(), work);
+    }
+
+    /** Like {@link #submit(BareJid, Supplier)}, for any address. Work that has to wait is started on {@code executor}. */
+    public <T> CompletionStage<T> submit(Jid account, Executor executor, Supplier<CompletionStage<T>> work) {
         CompletableFuture<T> turn = new CompletableFuture<>();
         CompletableFuture<?> before = last.put(account, turn);
-        Runnable begin = () -> work.get().whenComplete((result, failed) -> {
+        Runnable begin = () -> started(work).whenComplete((result, failed) -> {
             last.remove(account, turn);
             if (failed == null) {
                 turn.complete(result);
@@ -25,8 +32,17 @@ public final class AccountTaskQueue {
         if (before == null) {
             begin.run();
         } else {
-            before.whenCompleteAsync((done, failed) -> begin.run());
+            before.whenCompleteAsync((done, failed) -> begin.run(), executor);
         }
         return turn;
+    }
+
+    /** Turns an exception into a failed result, so that it does not block the later operations. */
+    private static <T> CompletionStage<T> started(Supplier<CompletionStage<T>> work) {
+        try {
+            return work.get();
+        } catch (RuntimeException failure) {
+            return CompletableFuture.failedFuture(failure);
+        }
     }
 }

@@ -2,10 +2,12 @@ package org.trestle.xmpp.feature;
 
 import java.util.ArrayList;
 import java.util.EnumMap;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -22,6 +24,9 @@ public final class DiscoRegistry {
     private final List<Supplier<@Nullable DataForm>> forms = new ArrayList<>();
     private final List<DiscoNodeProvider> nodes = new ArrayList<>();
     private final List<Function<String, List<DiscoInfo.Item>>> items = new ArrayList<>();
+    private final Map<String, BooleanSupplier> conditionalFeatures = new HashMap<>();
+    private final List<Function<String, @Nullable DiscoInfo>> ofAccounts = new ArrayList<>();
+    private @Nullable AccountNodeProvider accountNodes;
 
     DiscoRegistry() {
         for (Scope scope : Scope.values()) {
@@ -41,6 +46,40 @@ public final class DiscoRegistry {
             throw new IllegalStateException("no scope " + scope);
         }
         return announced;
+    }
+
+    /** Announces a namespace for the server while the condition holds, for example from a feature level on. */
+    public void serverFeatureIf(String namespace, BooleanSupplier condition) {
+        conditionalFeatures.put(namespace, condition);
+    }
+
+    /** Adds identities and features to accounts. The function is called with the bare JID for each request, and may return null. */
+    public void accountInfo(Function<String, @Nullable DiscoInfo> ofAccount) {
+        ofAccounts.add(ofAccount);
+    }
+
+    /** Returns the current information of an account that has this identity. */
+    public DiscoInfo account(String jid, DiscoInfo.Identity identity) {
+        List<DiscoInfo.Identity> all = new ArrayList<>(List.of(identity));
+        Set<String> features = new TreeSet<>(features(Scope.ACCOUNT));
+        for (Function<String, @Nullable DiscoInfo> each : ofAccounts) {
+            DiscoInfo added = each.apply(jid);
+            if (added != null) {
+                all.addAll(added.identities());
+                features.addAll(added.features());
+            }
+        }
+        return new DiscoInfo(all, features, List.of());
+    }
+
+    /** Installs the provider of the accounts' nodes. */
+    public void accountNodes(AccountNodeProvider provider) {
+        accountNodes = provider;
+    }
+
+    /** Returns the provider of the accounts' nodes, or null if accounts have no nodes. */
+    public @Nullable AccountNodeProvider accountNodes() {
+        return accountNodes;
     }
 
     /** Adds an identity to the server. */
@@ -79,7 +118,13 @@ public final class DiscoRegistry {
                 now.add(content);
             }
         }
-        return new DiscoInfo(identities, features(Scope.SERVER), now);
+        Set<String> features = new TreeSet<>(features(Scope.SERVER));
+        conditionalFeatures.forEach((namespace, condition) -> {
+            if (condition.getAsBoolean()) {
+                features.add(namespace);
+            }
+        });
+        return new DiscoInfo(identities, features, now);
     }
 
     /** Returns the current information of one of the server's domains. */

@@ -7,6 +7,7 @@ import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.PresenceExtension;
 import org.trestle.xmpp.session.PresenceRules;
 import org.trestle.xmpp.stanza.Presence;
 
@@ -51,5 +52,15 @@ record HookedPresenceRules(
     @Override
     public boolean isInRoster(BareJid account, Jid contact) {
         return rules.isInRoster(account, contact);
+    }
+
+    @Override
+    public PresenceExtension extension() {
+        return rules.extension();
+    }
+
+    @Override
+    public void extend(PresenceExtension extension) {
+        rules.extend(extension);
     }
 }

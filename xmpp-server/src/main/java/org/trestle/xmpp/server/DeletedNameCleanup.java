@@ -16,8 +16,11 @@ import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
+import org.trestle.store.Store;
 import org.trestle.xmpp.feature.calls.space.SpaceStore;
 import org.trestle.xmpp.feature.muc.maintenance.AffiliationCleaner;
+import org.trestle.xmpp.feature.pubsub.store.PubSubGrantCleaner;
+import org.trestle.xmpp.feature.pubsub.store.PubSubStore;
 import org.trestle.xmpp.feature.roster.SubscriptionCleaner;
 
 /**
@@ -41,7 +44,7 @@ public final class DeletedNameCleanup implements AutoCloseable {
     private volatile boolean closed;
 
     /** Creates the cleanup task. {@code executor} reads all rooms and rosters, so it must not be an event loop. */
-    public DeletedNameCleanup(Cluster cluster, Timers timers, Executor executor, MeterRegistry registry) {
+    public DeletedNameCleanup(Cluster cluster, Store store, Timers timers, Executor executor, MeterRegistry registry) {
         this.cluster = cluster;
         this.timers = timers;
         this.executor = executor;
@@ -54,7 +57,8 @@ public final class DeletedNameCleanup implements AutoCloseable {
                 List.of(
                         (keys, deleted) -> affiliations.removeDeleted(deleted),
                         (keys, deleted) -> new SpaceStore(tables, new SecureRandom()).removeOwners(deleted),
-                        new SubscriptionCleaner(tables, executor)::removeDeleted));
+                        new SubscriptionCleaner(tables, executor)::removeDeleted,
+                        new PubSubGrantCleaner(new PubSubStore(cluster, store, timers), executor)));
         this.subscriptions = List.of(
                 tables.watch(DeletedNames.TABLE, (before, after) -> schedule(Duration.ZERO)),
                 tables.watch(DeletedNames.MIGRATIONS, (before, after) -> schedule(Duration.ZERO)),

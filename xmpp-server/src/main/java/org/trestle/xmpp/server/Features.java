@@ -35,6 +35,7 @@ import org.trestle.xmpp.feature.muc.selfping.SelfPingFeature;
 import org.trestle.xmpp.feature.muc.vcard.VCardFeature;
 import org.trestle.xmpp.feature.offline.OfflineFeature;
 import org.trestle.xmpp.feature.ping.PingFeature;
+import org.trestle.xmpp.feature.pubsub.PubSubFeature;
 import org.trestle.xmpp.feature.push.PushFeature;
 import org.trestle.xmpp.feature.register.RegisterFeature;
 import org.trestle.xmpp.feature.roster.RosterFeature;
@@ -64,6 +65,7 @@ public final class Features {
                 new Bind2Feature(),
                 new PushFeature(),
                 new DiscoFeature(),
+                new PubSubFeature(),
                 new ExtDiscoFeature(),
                 new VersionFeature(),
                 new CapsFeature(),

@@ -1,11 +1,13 @@
 package org.trestle.xmpp.session;
 
+import java.util.Arrays;
 import org.trestle.cluster.api.Binding;
 
 /**
  * Encodes the attributes that a session publishes in the directory. They are empty while the session is connected but
  * not available. An available session publishes one byte of priority (RFC 6121 4.7.2.3), and a second byte holds flags
- * if any are set. Later releases may append bytes, which this release ignores.
+ * if any are set. A session with PEP interests adds their length in a third byte, and then the interests. Later releases may
+ * append bytes, which this release ignores.
  */
 public final class Availability {
     /** The lowest priority (RFC 6121 4.7.2.3). */
@@ -17,6 +19,11 @@ public final class Availability {
     private static final int CARBONS = 1;
     /** Marks a session that is not available, so its priority byte has no meaning. */
     private static final int UNAVAILABLE = 2;
+
+    /** The index of the byte that holds the length of the interests. */
+    private static final int INTERESTS = 2;
+
+    private static final int MAX_INTEREST_BYTES = 255;
 
     private static final byte[] CONNECTED = new byte[0];
 
@@ -37,10 +44,40 @@ public final class Availability {
      */
     public static byte[] withCarbons(byte[] attributes, boolean carbons) {
         boolean available = isAvailable(attributes);
-        if (!carbons) {
-            return available ? new byte[] {attributes[0]} : CONNECTED;
+        if (!available) {
+            return carbons ? new byte[] {0, CARBONS | UNAVAILABLE} : CONNECTED;
         }
-        return available ? new byte[] {attributes[0], CARBONS} : new byte[] {0, CARBONS | UNAVAILABLE};
+        return withInterests(
+                carbons ? new byte[] {attributes[0], CARBONS} : new byte[] {attributes[0]}, interests(attributes));
+    }
+
+    /**
+     * Returns the attributes with the session's interests in PEP notifications (XEP-0163), which are opaque here. A session
+     * that is not available has none.
+     */
+    public static byte[] withInterests(byte[] attributes, byte[] interests) {
+        if (interests.length > MAX_INTEREST_BYTES) {
+            throw new IllegalArgumentException(
+                    "the interests of a session can have at most " + MAX_INTEREST_BYTES + " bytes");
+        }
+        if (!isAvailable(attributes) || (interests.length == 0 && attributes.length <= INTERESTS)) {
+            return attributes;
+        }
+        if (interests.length == 0) {
+            return Arrays.copyOf(attributes, attributes[1] == 0 ? 1 : 2);
+        }
+        byte[] extended = Arrays.copyOf(attributes, INTERESTS + 1 + interests.length);
+        extended[INTERESTS] = (byte) interests.length;
+        System.arraycopy(interests, 0, extended, INTERESTS + 1, interests.length);
+        return extended;
+    }
+
+    /** Returns the interests that were added with {@link #withInterests}, or an empty array. */
+    public static byte[] interests(byte[] attributes) {
+        return attributes.length <= INTERESTS
+                ? CONNECTED
+                : Arrays.copyOfRange(
+                        attributes, INTERESTS + 1, INTERESTS + 1 + Byte.toUnsignedInt(attributes[INTERESTS]));
     }
 
     /** Returns whether the session is eligible for stanzas addressed to its bare JID. */

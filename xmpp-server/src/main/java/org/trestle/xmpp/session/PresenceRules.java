@@ -34,4 +34,10 @@ public interface PresenceRules {
 
     /** Returns whether the bare JID of an address is an item of the account's roster. Thread-safe. */
     boolean isInRoster(BareJid account, Jid contact);
+
+    /** Returns the installed extension, or {@link PresenceExtension#NONE}. Thread-safe. */
+    PresenceExtension extension();
+
+    /** Installs the extension while the features are being installed. Only one feature may do so. */
+    void extend(PresenceExtension extension);
 }

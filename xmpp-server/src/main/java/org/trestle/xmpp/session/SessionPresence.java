@@ -6,6 +6,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.xmpp.jid.FullJid;
@@ -57,10 +58,13 @@ public final class SessionPresence {
         Jid to = sent.to();
         switch (sent.type()) {
             case AVAILABLE, UNAVAILABLE -> {
+                Presence outgoing = sent.type() == Presence.Type.AVAILABLE
+                        ? session.sessionContext().rules().extension().outgoing(session, sent)
+                        : sent;
                 if (to == null) {
-                    broadcast(sent.withFrom(jid));
+                    broadcast(outgoing.withFrom(jid));
                 } else {
-                    sendDirected(sent, to);
+                    sendDirected(outgoing, to);
                 }
             }
             // RFC 6121 3.1.2: a subscription is between accounts, not resources.
@@ -125,7 +129,7 @@ public final class SessionPresence {
         byte[] attributes = Availability.withCarbons(
                 priority == null || sent.type() == Presence.Type.UNAVAILABLE
                         ? Availability.connected()
-                        : Availability.available(priority),
+                        : Availability.withInterests(Availability.available(priority), interests()),
                 carbons);
         if (pendingBroadcastSerial == 0 && Arrays.equals(attributes, published)) {
             applyBroadcast(sent);
@@ -231,6 +235,30 @@ public final class SessionPresence {
         }
         published = attributes;
         return sessions.publish(session, attributes);
+    }
+
+    /** Returns the PEP interests that the session publishes in the directory. Unavailable presence clears them. */
+    public byte[] interests() {
+        return Availability.interests(published);
+    }
+
+    /** Replaces the PEP interests of an available session. The result completes when the directory has the change. */
+    public CompletionStage<Void> setInterests(byte[] interests) {
+        byte[] attributes = Availability.withInterests(published, interests);
+        if (Arrays.equals(attributes, published) && interests.length == 0) {
+            return CompletableFuture.completedFuture(null);
+        }
+        published =
+                attributes; // Unchanged interests are written too, because the caller may be retrying a failed update.
+        return sessions.publish(session, attributes);
+    }
+
+    /** Broadcasts a changed copy of the last presence, unless the session is unavailable or the copy is equal. */
+    public void rebroadcast(UnaryOperator<Presence> change) {
+        Presence changed = last == null ? null : change.apply(last);
+        if (changed != null && !changed.equals(last)) {
+            applyBroadcast(changed);
+        }
     }
 
     /** Restores the presence of a migrated session from its replicated state and its directory entry. */

@@ -7,8 +7,12 @@ public final class StanzaErrorException extends Exception {
     private final transient StanzaError error;
 
     public StanzaErrorException(StanzaError.Condition condition, String text) {
-        super(text, null, false, false);
-        this.error = StanzaError.of(condition, text);
+        this(StanzaError.of(condition, text));
+    }
+
+    public StanzaErrorException(StanzaError error) {
+        super(error.text(), null, false, false);
+        this.error = error;
     }
 
     public StanzaError error() {

@@ -56,7 +56,7 @@ final class DeletedAccountsTest extends RoomFixture {
         cluster.withReplication();
         TestCluster.Node node = cluster.node(1);
         tables = node.tables;
-        cleanup = new DeletedNameCleanup(node, cluster.timers, Runnable::run, node.registry);
+        cleanup = new DeletedNameCleanup(node, node.store, cluster.timers, Runnable::run, node.registry);
         accounts = new TableAccounts(tables, derivation, cluster.timers::now, ServedDomains.ANY, cleanup.names());
         bridges = new TableCallBridges(tables, new SecureRandom(), cleanup.names());
         awaitCleanup();

@@ -2,10 +2,10 @@ package org.trestle.xmpp.feature.disco;
 
 import java.util.ArrayList;
 import java.util.List;
-import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Binding;
+import org.trestle.xmpp.feature.AccountNodeProvider;
 import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
@@ -22,8 +22,8 @@ import org.trestle.xmpp.xml.Element;
 
 /**
  * Implements XEP-0030 for the server, its nodes and its accounts, with the forms of XEP-0128. The items of the server
- * are its connected components. The items of an account are its available resources, which only those who may see its
- * presence can query. Others cannot even learn whether the account exists.
+ * are its connected components. The items of an account are its available resources and its PEP nodes, which only those
+ * who may see its presence can list. Others can only query the nodes that are open to them.
  */
 public final class DiscoFeature implements Feature {
     static final String INFO = DiscoInfo.INFO;
@@ -48,9 +48,12 @@ public final class DiscoFeature implements Feature {
         context.iq(Iq.Type.GET, "query", INFO, Scope.SERVER, request -> serverInfo(context, request));
         context.iq(Iq.Type.GET, "query", ITEMS, Scope.SERVER, request -> serverItems(context, request));
         for (Scope scope : List.of(Scope.ACCOUNT, Scope.SUBSCRIBER)) {
-            context.iq(Iq.Type.GET, "query", INFO, scope, withoutNode(request -> accountInfo(context, request)));
-            context.iq(Iq.Type.GET, "query", ITEMS, scope, withoutNode(request -> accountItems(context, request)));
+            context.iq(Iq.Type.GET, "query", INFO, scope, orNode(context, request -> accountInfo(context, request)));
+            context.iq(Iq.Type.GET, "query", ITEMS, scope, orNode(context, request -> accountItems(context, request)));
         }
+        IqHandler unknown = orNode(context, request -> request.refuse(StanzaError.of(Condition.SERVICE_UNAVAILABLE)));
+        context.iq(Iq.Type.GET, "query", INFO, Scope.STRANGER, unknown);
+        context.iq(Iq.Type.GET, "query", ITEMS, Scope.STRANGER, unknown);
         for (Scope scope : List.of(Scope.SERVER, Scope.ACCOUNT)) {
             context.disco(INFO, scope);
             context.disco(ITEMS, scope);
@@ -93,10 +96,7 @@ public final class DiscoFeature implements Feature {
         answer(
                 request,
                 null,
-                new DiscoInfo(
-                        List.of(new DiscoInfo.Identity("account", type, null)),
-                        new TreeSet<>(context.discovery().features(Scope.ACCOUNT)),
-                        List.of()));
+                context.discovery().account(String.valueOf(account), new DiscoInfo.Identity("account", type, null)));
     }
 
     /**
@@ -120,7 +120,12 @@ public final class DiscoFeature implements Feature {
                 }
             }
         }
-        answer(request, null, items);
+        AccountNodeProvider nodes = context.discovery().accountNodes();
+        if (nodes == null) {
+            answer(request, null, items);
+        } else {
+            nodes.listNodes(request, query(null, items).children());
+        }
     }
 
     private static void answer(IqRequest request, @Nullable String node, @Nullable DiscoInfo description) {
@@ -132,6 +137,10 @@ public final class DiscoFeature implements Feature {
     }
 
     private static void answer(IqRequest request, @Nullable String node, List<DiscoInfo.Item> items) {
+        request.answer(query(node, items));
+    }
+
+    private static Element query(@Nullable String node, List<DiscoInfo.Item> items) {
         Element.Builder query = Element.of("query", ITEMS).attribute("node", node);
         for (DiscoInfo.Item item : items) {
             query.child(Element.of("item", ITEMS)
@@ -140,7 +149,7 @@ public final class DiscoFeature implements Feature {
                     .attribute("name", item.name())
                     .build());
         }
-        request.answer(query.build());
+        return query.build();
     }
 
     private static @Nullable String node(IqRequest request) {
@@ -148,10 +157,15 @@ public final class DiscoFeature implements Feature {
         return node == null || node.isEmpty() ? null : node;
     }
 
-    private static IqHandler withoutNode(IqHandler handler) {
+    /** Passes a request for the account itself to the handler, and a request for one of its nodes to their provider. */
+    private static IqHandler orNode(FeatureContext context, IqHandler handler) {
         return request -> {
-            if (node(request) == null) {
+            String node = node(request);
+            AccountNodeProvider nodes = context.discovery().accountNodes();
+            if (node == null) {
                 handler.handle(request);
+            } else if (nodes != null) {
+                nodes.describeNode(request, node);
             } else {
                 request.refuse(StanzaError.of(Condition.ITEM_NOT_FOUND));
             }

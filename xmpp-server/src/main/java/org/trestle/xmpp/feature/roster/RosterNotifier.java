@@ -14,6 +14,7 @@ import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.PresenceExtension;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.xml.Element;
@@ -41,6 +42,7 @@ final class RosterNotifier {
     private final StanzaRouter router;
     private final RosterStore rosters;
     private final RosterMeters meters;
+    private volatile PresenceExtension extension = PresenceExtension.NONE;
 
     RosterNotifier(FeatureServices services, StanzaRouter router, RosterStore rosters, RosterMeters meters) {
         this.directory = services.cluster().directory();
@@ -48,6 +50,17 @@ final class RosterNotifier {
         this.router = router;
         this.rosters = rosters;
         this.meters = meters;
+    }
+
+    PresenceExtension extension() {
+        return extension;
+    }
+
+    void extend(PresenceExtension installed) {
+        if (extension != PresenceExtension.NONE) {
+            throw new IllegalStateException("two features have installed a presence extension");
+        }
+        extension = installed;
     }
 
     /** Notifies the local clients of a changed roster row. Runs on the thread that applies the log. */
@@ -67,6 +80,12 @@ final class RosterNotifier {
         if (now != null) {
             Difference difference = difference(old == null ? Roster.EMPTY : old.roster(), now);
             sessions.forEach(session -> session.runLater(() -> notifySession(session, difference)));
+            // Only the node of the account's oldest session reports new subscribers, so that each is reported once.
+            ClientSession first = sessions.get(0);
+            if (!difference.gained.isEmpty()
+                    && directory.bindings(after.key()).get(0).session().equals(first.id())) {
+                first.runLater(() -> difference.gained.forEach(contact -> extension.subscriberAdded(account, contact)));
+            }
         }
     }
 

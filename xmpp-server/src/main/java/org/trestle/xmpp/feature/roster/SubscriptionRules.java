@@ -16,6 +16,7 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.session.Availability;
 import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.PresenceExtension;
 import org.trestle.xmpp.session.PresenceRules;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
@@ -52,6 +53,16 @@ final class SubscriptionRules implements PresenceRules {
         this.limits = limits;
         this.meters = meters;
         this.changes = changes;
+    }
+
+    @Override
+    public PresenceExtension extension() {
+        return changes.extension();
+    }
+
+    @Override
+    public void extend(PresenceExtension extension) {
+        changes.extend(extension);
     }
 
     @Override

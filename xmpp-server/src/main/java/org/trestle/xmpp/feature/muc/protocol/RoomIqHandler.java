@@ -187,9 +187,22 @@ final class RoomIqHandler {
         if (iq.isRequest()) {
             RoomException.ifPresent(store.rules(live).checkRequest(live.address(), own, iq));
         }
+        if (AccountRequestForwarder.isForAccount(iq) && receiver.jid().local() != null) {
+            // Without a source, the reply is routed back through the room instead of directly to the requester.
+            router.route(AccountRequestForwarder.request(iq, live, own, receiver), null);
+            return;
+        }
         Iq passed = withoutReporter(iq).withFrom(live.occupantJid(own.nick())).withTo(receiver.jid());
         router.route(
                 iq.isRequest() ? marked(passed, own) : toRequester(passed, live.sessions(receiver.nick())), sender);
+    }
+
+    /** Passes the reply of an occupant's account to the occupant that has asked. */
+    void forwardAccountReply(Iq iq, FullJid to) {
+        Iq reply = AccountRequestForwarder.reply(withoutReporter(iq), store.at(to.bareJid()), to.resource());
+        if (reply != null) {
+            router.route(reply, null);
+        }
     }
 
     /**

@@ -96,6 +96,10 @@ public final class RoomStanzaDispatcher {
     }
 
     public void handle(Stanza stanza, Jid to, @Nullable StanzaSource source) {
+        if (stanza instanceof Iq iq && to instanceof FullJid occupant && AccountRequestForwarder.isReply(iq)) {
+            queries.forwardAccountReply(iq, occupant);
+            return;
+        }
         if (!(source instanceof Endpoint sender)) {
             // A stanza that no endpoint has sent is a bounce from this server and is ignored. The unreachable occupant
             // is removed when its session ends.

@@ -1,0 +1,125 @@
+package org.trestle.xmpp.feature.pubsub;
+
+import java.util.List;
+import java.util.Set;
+import org.trestle.xmpp.feature.DiscoInfo;
+import org.trestle.xmpp.feature.Feature;
+import org.trestle.xmpp.feature.FeatureContext;
+import org.trestle.xmpp.feature.FeatureInfo;
+import org.trestle.xmpp.feature.FeatureServices;
+import org.trestle.xmpp.feature.Scope;
+import org.trestle.xmpp.feature.pubsub.bookmarks.PrivateXml;
+import org.trestle.xmpp.feature.pubsub.model.PubSubNamespaces;
+import org.trestle.xmpp.feature.pubsub.notify.EventNotifier;
+import org.trestle.xmpp.feature.pubsub.notify.InterestTracker;
+import org.trestle.xmpp.feature.pubsub.protocol.AccountRequestRunner;
+import org.trestle.xmpp.feature.pubsub.protocol.PubSubDiscovery;
+import org.trestle.xmpp.feature.pubsub.protocol.PubSubDispatcher;
+import org.trestle.xmpp.feature.pubsub.protocol.PubSubService;
+import org.trestle.xmpp.feature.pubsub.store.PubSubScheduler;
+import org.trestle.xmpp.feature.pubsub.store.PubSubStore;
+import org.trestle.xmpp.feature.pubsub.store.RemoteInterestStore;
+import org.trestle.xmpp.feature.pubsub.vcard.AccountVCard;
+import org.trestle.xmpp.feature.pubsub.vcard.AvatarPresence;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.PresenceExtension;
+import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.Presence;
+
+/**
+ * Builds and connects PEP, the publish-subscribe service, vCards and private XML. They are one feature because vCards and
+ * bookmarks are stored in PEP nodes. All of them are offered only when every member of the cluster has a store.
+ *
+ * <p>Of XEP-0060, collection nodes, subscription options and the access model "authorize" are not implemented.
+ */
+public final class PubSubFeature implements Feature {
+    static final List<Scope> ACCOUNT_SCOPES = List.of(Scope.ACCOUNT, Scope.SUBSCRIBER, Scope.STRANGER);
+
+    private static final List<String> CONVERSIONS = List.of(
+            PubSubNamespaces.BOOKMARKS + "#compat",
+            PubSubNamespaces.BOOKMARKS + "#compat-pep",
+            "urn:xmpp:bookmarks-conversion:0",
+            "urn:xmpp:pep-vcard-conversion:0");
+
+    private static final List<String> STORAGE =
+            List.of(AccountVCard.NAMESPACE, AccountVCard.VCARD4_NAMESPACE, PrivateXml.NAMESPACE);
+
+    @Override
+    public FeatureInfo info() {
+        return new FeatureInfo("XEP-0163", "Personal Eventing Protocol", "1.2.2");
+    }
+
+    @Override
+    public List<FeatureInfo> implemented() {
+        return List.of(
+                info(),
+                new FeatureInfo("XEP-0048", "Bookmarks", "1.2"),
+                new FeatureInfo("XEP-0049", "Private XML Storage", "1.2"),
+                new FeatureInfo("XEP-0054", "vcard-temp", "1.3.0"),
+                new FeatureInfo("XEP-0060", "Publish-Subscribe", "1.26.0", FeatureInfo.State.PARTIAL, "0.1"),
+                new FeatureInfo("XEP-0084", "User Avatar", "1.1.4"),
+                new FeatureInfo("XEP-0153", "vCard-Based Avatars", "1.1.1"),
+                new FeatureInfo("XEP-0222", "Persistent Storage of Public Data via PubSub", "1.0"),
+                new FeatureInfo("XEP-0223", "Persistent Storage of Private Data via PubSub", "1.1.1"),
+                new FeatureInfo("XEP-0292", "vCard4 Over XMPP", "0.12.0"),
+                new FeatureInfo("XEP-0398", "User Avatar to vCard-Based Avatars Conversion", "1.0.0"),
+                new FeatureInfo("XEP-0402", "PEP Native Bookmarks", "1.2.0"),
+                new FeatureInfo("XEP-0411", "Bookmarks Conversion", "1.1.0"));
+    }
+
+    @Override
+    public void install(FeatureContext context) {
+        FeatureServices services = context.services();
+        PubSubStore store = new PubSubStore(services.cluster(), services.store(), services.timers());
+        RemoteInterestStore remote = new RemoteInterestStore(services.cluster(), services.timers());
+        PubSubScheduler scheduler = new PubSubScheduler(services);
+        EventNotifier notifier = new EventNotifier(context, remote);
+        AccountRequestRunner runner = new AccountRequestRunner(store, scheduler, notifier, services.registry());
+        PubSubDispatcher dispatcher = new PubSubDispatcher(context, store.index(), runner);
+        PubSubDiscovery discovery = new PubSubDiscovery(context, store, runner);
+
+        for (Scope scope : ACCOUNT_SCOPES) {
+            for (Iq.Type type : List.of(Iq.Type.GET, Iq.Type.SET)) {
+                context.iq(type, "pubsub", PubSubNamespaces.PUBSUB, scope, dispatcher::handle);
+                context.iq(type, "pubsub", PubSubNamespaces.OWNER, scope, dispatcher::handle);
+            }
+        }
+        new ProfileHandlers(context, runner).install();
+
+        PubSubService service = new PubSubService(context, store, dispatcher, discovery);
+        context.serve(service);
+        context.discovery().items(service::items);
+        context.discovery().accountNodes(discovery);
+        announce(context, store);
+
+        InterestTracker interests = new InterestTracker(context, store, remote, notifier, scheduler);
+        interests.install();
+        AvatarPresence avatars = new AvatarPresence(services, store.index());
+        context.untilClosed(store.index().watchAvatars(avatars::avatarChanged));
+        context.presence().get().extend(new PresenceExtension() {
+            @Override
+            public Presence outgoing(ClientSession session, Presence presence) {
+                return avatars.withHash(session, presence);
+            }
+
+            @Override
+            public void subscriberAdded(BareJid account, Jid contact) {
+                interests.onSubscriberAdded(account, contact);
+            }
+        });
+    }
+
+    private static void announce(FeatureContext context, PubSubStore store) {
+        Set<String> features = PubSubDiscovery.features(true);
+        features.addAll(CONVERSIONS);
+        features.addAll(STORAGE);
+        DiscoInfo pep = new DiscoInfo(new DiscoInfo.Identity("pubsub", "pep", null), features);
+        context.discovery()
+                .accountInfo(account ->
+                        store.isAvailable() && !context.services().accounts().isTemporary(account) ? pep : null);
+        // Older clients look for these features on the server instead of the account.
+        STORAGE.forEach(namespace -> context.discovery().serverFeatureIf(namespace, store::isAvailable));
+    }
+}

@@ -1,0 +1,149 @@
+package org.trestle.xmpp.feature.pubsub.bookmarks;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.trestle.xmpp.feature.pubsub.model.PubSubErrors;
+import org.trestle.xmpp.feature.pubsub.model.PubSubEvent;
+import org.trestle.xmpp.feature.pubsub.model.PubSubNamespaces;
+import org.trestle.xmpp.feature.pubsub.model.PubSubNode;
+import org.trestle.xmpp.feature.pubsub.model.PublishedItem;
+import org.trestle.xmpp.feature.pubsub.store.AccountTransaction;
+import org.trestle.xmpp.feature.pubsub.store.NodeRepository;
+import org.trestle.xmpp.feature.pubsub.store.PubSubCodec;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
+import org.trestle.xmpp.stanza.StanzaErrorException;
+import org.trestle.xmpp.xml.Element;
+
+/**
+ * Presents the native bookmarks of an account (XEP-0402) as one {@code storage} element (XEP-0048), and applies such an
+ * element to them. Children other than {@code conference}, such as bookmarked URLs, are stored separately.
+ */
+public final class LegacyBookmarks {
+    private static final String LEGACY = PubSubNamespaces.LEGACY_BOOKMARKS;
+    private static final String NATIVE = PubSubNamespaces.BOOKMARKS;
+    private static final String OTHER_CHILDREN_KEY = "legacy-bookmarks";
+
+    private LegacyBookmarks() {}
+
+    /** Returns the {@code storage} element, which is empty if the account has no bookmarks. */
+    public static Element read(AccountTransaction transaction) {
+        Element.Builder storage = Element.of("storage", LEGACY);
+        for (PublishedItem item : nativeItems(NodeRepository.personal(transaction))) {
+            Element conference = item.payload();
+            if (conference != null && conference.is("conference", NATIVE)) {
+                storage.child(
+                        convert(conference, LEGACY).attribute("jid", item.id()).build());
+            }
+        }
+        otherChildren(transaction).forEach(storage::child);
+        return storage.build();
+    }
+
+    /** Returns the stored children of the {@code storage} element that have no native form. */
+    public static List<Element> otherChildren(AccountTransaction transaction) {
+        byte[] others = transaction.get(OTHER_CHILDREN_KEY);
+        return others == null ? List.of() : PubSubCodec.decodeElement(others).children();
+    }
+
+    /** Returns the bookmarks as the only item of the PEP node {@code storage:bookmarks}. */
+    public static PublishedItem item(AccountTransaction transaction) {
+        return new PublishedItem("current", transaction.account(), transaction.nowMillis(), read(transaction));
+    }
+
+    /**
+     * Returns the PEP node {@code storage:bookmarks} for selecting the recipients of its item. Only the account can read
+     * it, whatever its stored configuration says, because its content comes from a node with other access rules.
+     */
+    public static PubSubNode node(AccountTransaction transaction) {
+        return NodeRepository.personal(transaction).initial(LEGACY);
+    }
+
+    /** Notifies the clients that use the legacy PEP node if the transaction has changed the bookmarks. */
+    public static void notifyIfChanged(AccountTransaction transaction) {
+        if (transaction.hasChangedBookmarks()) {
+            transaction.emit(PubSubEvent.published(transaction.account(), node(transaction), item(transaction)));
+        }
+    }
+
+    private static List<PublishedItem> nativeItems(NodeRepository nodes) {
+        PubSubNode node = nodes.find(NATIVE);
+        return node == null ? List.of() : nodes.items(nodes.keys(node));
+    }
+
+    /**
+     * Stores the bookmarks of a {@code storage} element. Unchanged bookmarks are not published again, and changed ones keep
+     * their {@code extensions}, which the legacy format lacks.
+     *
+     * @param replace whether bookmarks that the element does not contain are deleted
+     */
+    public static void write(AccountTransaction transaction, Element storage, boolean replace)
+            throws StanzaErrorException {
+        if (!storage.is("storage", LEGACY)) {
+            throw PubSubErrors.of(
+                    Condition.BAD_REQUEST,
+                    "invalid-payload",
+                    "legacy bookmarks must be a storage element in " + LEGACY);
+        }
+        NodeRepository nodes = NodeRepository.personal(transaction);
+        Map<String, Element> existing = new HashMap<>();
+        for (PublishedItem item : nativeItems(nodes)) {
+            if (item.payload() != null && item.payload().is("conference", NATIVE)) {
+                existing.put(item.id(), item.payload());
+            }
+        }
+        Set<String> listed = new HashSet<>();
+        List<PublishedItem> changed = new ArrayList<>();
+        Element.Builder others = Element.of("storage", LEGACY);
+        for (Element child : storage.children()) {
+            String address = child.attribute("jid");
+            Jid room = child.is("conference", LEGACY) && address != null ? Jid.parse(address) : null;
+            if (room == null || address == null) {
+                others.child(child);
+                continue;
+            }
+            String id = existing.containsKey(address) ? address : room.bare().toString();
+            Element before = existing.get(id);
+            Element.Builder after = convert(child, NATIVE);
+            if (listed.add(id)
+                    && (before == null || !convert(before, NATIVE).build().equals(after.build()))) {
+                after.child(before == null ? null : before.child("extensions", NATIVE));
+                changed.add(new PublishedItem(id, transaction.account(), transaction.nowMillis(), after.build()));
+            }
+        }
+        PubSubNode node = nodes.findOrCreate(NATIVE);
+        if (replace) {
+            nodes.retract(
+                    node,
+                    nodes.keys(node).stream()
+                            .filter(key -> existing.containsKey(key.id()) && !listed.contains(key.id()))
+                            .toList(),
+                    true);
+        }
+        nodes.publish(node, changed);
+        if (!others.build().content().isEmpty()) {
+            transaction.put(OTHER_CHILDREN_KEY, PubSubCodec.encodeElement(others.build()));
+        } else if (replace) {
+            transaction.delete(OTHER_CHILDREN_KEY);
+        }
+    }
+
+    /** Copies what both formats have in common into a {@code conference} element of the given namespace. */
+    private static Element.Builder convert(Element conference, String namespace) {
+        String autojoin = conference.attribute("autojoin");
+        Element.Builder converted = Element.of("conference", namespace)
+                .attribute("name", conference.attribute("name"))
+                .attribute("autojoin", "true".equals(autojoin) || "1".equals(autojoin) ? "true" : "false");
+        for (String name : List.of("nick", "password")) {
+            Element child = conference.child(name, conference.namespace());
+            if (child != null) {
+                converted.child(name, child.text());
+            }
+        }
+        return converted;
+    }
+}

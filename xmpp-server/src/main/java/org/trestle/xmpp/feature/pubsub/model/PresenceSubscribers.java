@@ -1,0 +1,13 @@
+package org.trestle.xmpp.feature.pubsub.model;
+
+import java.util.List;
+import java.util.Map;
+import org.trestle.xmpp.jid.Jid;
+
+/** The contacts that are subscribed to an account's presence. They decide the presence and roster access models. */
+public interface PresenceSubscribers {
+    boolean contains(Jid bareJid);
+
+    /** Returns the bare JID of each subscriber with its roster groups. This reads the whole roster. */
+    Map<Jid, List<String>> groups();
+}

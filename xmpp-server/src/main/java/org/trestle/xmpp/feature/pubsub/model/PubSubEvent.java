@@ -1,0 +1,59 @@
+package org.trestle.xmpp.feature.pubsub.model;
+
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.xml.Element;
+
+/**
+ * A notification that is sent once the transaction that caused it has been committed.
+ *
+ * @param service the account of a PEP node, or the domain of the service
+ * @param node the node, whose subscriptions and access rules select the recipients
+ * @param content the child of the {@code event} element
+ * @param brief the same without payloads
+ * @param recipient the only recipient, or null to notify all subscribers
+ * @param delayedMillis the time of publication if an earlier item is sent, and otherwise 0
+ */
+public record PubSubEvent(
+        Jid service,
+        PubSubNode node,
+        Element content,
+        Element brief,
+        @Nullable Jid recipient,
+        long delayedMillis) {
+
+    /** Creates an event without payloads for all subscribers. */
+    public static PubSubEvent of(Jid service, PubSubNode node, Element content) {
+        return new PubSubEvent(service, node, content, content, null, 0);
+    }
+
+    /** Starts the child of the {@code event} element. */
+    public static Element.Builder content(String name, PubSubNode node) {
+        return Element.of(name, PubSubNamespaces.EVENT).attribute("node", node.name());
+    }
+
+    public static PubSubEvent published(Jid service, PubSubNode node, PublishedItem item) {
+        boolean withPayload = node.config().isOn(PubSubOption.DELIVER_PAYLOADS);
+        return new PubSubEvent(
+                service,
+                node,
+                content("items", node)
+                        .child(item.element(PubSubNamespaces.EVENT, node, withPayload))
+                        .build(),
+                content("items", node)
+                        .child(item.element(PubSubNamespaces.EVENT, node, false))
+                        .build(),
+                null,
+                0);
+    }
+
+    /** Creates the event that sends the last published item to a new subscriber or resource (XEP-0060 6.1.7). */
+    public static PubSubEvent lastItem(Jid service, PubSubNode node, PublishedItem item, Jid recipient) {
+        PubSubEvent event = published(service, node, item);
+        return new PubSubEvent(service, node, event.content, event.brief, recipient, item.publishedMillis());
+    }
+
+    public PubSubEvent onlyTo(Jid only) {
+        return new PubSubEvent(service, node, content, brief, only, delayedMillis);
+    }
+}

@@ -1,0 +1,131 @@
+package org.trestle.xmpp.feature.pubsub.notify;
+
+import io.micrometer.core.instrument.Counter;
+import java.time.Instant;
+import java.util.IdentityHashMap;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Directory;
+import org.trestle.xmpp.feature.FeatureContext;
+import org.trestle.xmpp.feature.pubsub.model.NotificationInterests;
+import org.trestle.xmpp.feature.pubsub.model.PubSubEvent;
+import org.trestle.xmpp.feature.pubsub.model.PubSubLimits;
+import org.trestle.xmpp.feature.pubsub.model.PubSubNamespaces;
+import org.trestle.xmpp.feature.pubsub.model.PubSubNode;
+import org.trestle.xmpp.feature.pubsub.model.PubSubOption;
+import org.trestle.xmpp.feature.pubsub.store.RemoteInterestStore;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.session.Availability;
+import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Payload;
+import org.trestle.xmpp.xml.Element;
+
+/**
+ * Sends events to a node's explicit subscribers and, for a PEP node, to the interested resources of the account and of its
+ * presence subscribers (XEP-0163 4.3). The interests are replicated, so the node that has committed a change can address all
+ * recipients by JID. Access is checked for each event. Runs on any event loop.
+ */
+public final class EventNotifier {
+    private final FeatureContext context;
+    private final Directory directory;
+    private final RemoteInterestStore remote;
+    private final Counter sent;
+
+    public EventNotifier(FeatureContext context, RemoteInterestStore remote) {
+        this.context = context;
+        this.directory = context.services().cluster().directory();
+        this.remote = remote;
+        this.sent = context.services().registry().counter("xmpp.pubsub.notifications");
+    }
+
+    /** Sends the events of one transaction on the account's records. */
+    public void send(BareJid account, List<PubSubEvent> events) {
+        RosterView roster = new RosterView(context, account);
+        IdentityHashMap<PubSubNode, Set<Jid>> audiences = new IdentityHashMap<>();
+        for (PubSubEvent event : events) {
+            Jid only = event.recipient();
+            if (only != null) {
+                send(event, Set.of(only));
+            } else if (event.node().config().isOn(PubSubOption.DELIVER_NOTIFICATIONS)) {
+                send(event, audiences.computeIfAbsent(event.node(), node -> recipients(event.service(), node, roster)));
+            }
+        }
+    }
+
+    private Set<Jid> recipients(Jid service, PubSubNode node, RosterView roster) {
+        Set<Jid> recipients = new LinkedHashSet<>(node.subscriptions());
+        if (service instanceof BareJid account) {
+            Set<Jid> contacts = new LinkedHashSet<>(List.of(account));
+            if (!node.config().text(PubSubOption.ACCESS_MODEL).equals("whitelist")
+                    || !node.affiliations().isEmpty()) {
+                contacts.addAll(roster.groups().keySet());
+            }
+            for (Jid contact : contacts) {
+                interests(account, contact).forEach((resource, interests) -> {
+                    if (interests.contains(node.name())) {
+                        recipients.add(resource);
+                    }
+                });
+            }
+        }
+        // A notification to a bare JID already reaches the resources.
+        recipients.removeIf(each -> !node.isReadableBy(each, roster)
+                || (each.resource() != null && node.subscriptions().contains(each.bare())));
+        return recipients;
+    }
+
+    /** Returns the available resources of a contact, or of the account itself, with their interests. */
+    Map<Jid, NotificationInterests> interests(BareJid account, Jid contact) {
+        Map<Jid, NotificationInterests> resources = new LinkedHashMap<>();
+        if (contact instanceof BareJid local && context.services().domains().test(local.domain())) {
+            for (Binding binding : directory.bindings(local.toString())) {
+                byte[] interests = Availability.interests(binding.attributes());
+                if (interests.length > 0) {
+                    resources.put(local.withResource(binding.resource()), NotificationInterests.decode(interests));
+                }
+            }
+        } else {
+            remote.resources(account, contact).forEach(entry -> resources.put(entry.resource(), entry.interests()));
+        }
+        return resources;
+    }
+
+    private void send(PubSubEvent event, Set<Jid> recipients) {
+        if (recipients.isEmpty()) {
+            return;
+        }
+        Payload payload = payload(event, event.content());
+        if ((long) payload.bytes().length * recipients.size() > PubSubLimits.MAX_FAN_OUT_BYTES) {
+            payload = payload(event, event.brief());
+        }
+        boolean isHeadline =
+                event.node().config().text(PubSubOption.NOTIFICATION_TYPE).equals("headline");
+        Message message = new Message(
+                isHeadline ? Message.Type.HEADLINE : Message.Type.NORMAL,
+                null,
+                event.service(),
+                Long.toHexString(ThreadLocalRandom.current().nextLong()),
+                null,
+                payload);
+        recipients.forEach(recipient -> context.router().route(message.withTo(recipient), null));
+        sent.increment(recipients.size());
+    }
+
+    private static Payload payload(PubSubEvent event, Element content) {
+        Payload payload = Payload.of(
+                Element.of("event", PubSubNamespaces.EVENT).child(content).build());
+        return event.delayedMillis() == 0
+                ? payload
+                : payload.with(Element.of("delay", "urn:xmpp:delay")
+                        .attribute(
+                                "stamp",
+                                Instant.ofEpochMilli(event.delayedMillis()).toString())
+                        .build());
+    }
+}

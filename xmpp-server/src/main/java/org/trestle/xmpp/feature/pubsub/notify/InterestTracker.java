@@ -1,0 +1,265 @@
+package org.trestle.xmpp.feature.pubsub.notify;
+
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.xmpp.feature.DiscoInfo;
+import org.trestle.xmpp.feature.FeatureContext;
+import org.trestle.xmpp.feature.FeatureServices;
+import org.trestle.xmpp.feature.pubsub.model.NotificationInterests;
+import org.trestle.xmpp.feature.pubsub.store.PubSubScheduler;
+import org.trestle.xmpp.feature.pubsub.store.PubSubStore;
+import org.trestle.xmpp.feature.pubsub.store.RemoteInterestStore;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.SessionAttribute;
+import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Presence;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.xml.Element;
+
+/**
+ * Learns the interests of resources from the capabilities in their presence, and publishes them to all nodes: in the session
+ * directory for local sessions, and in a table for the resources of contacts elsewhere.
+ *
+ * <p>No state is kept for a pending disco#info query. Its ID says what it was for, so any node can handle the result. An
+ * entity that forges a result can only choose its own interests, because only verified results are cached. Thread-safe.
+ */
+public final class InterestTracker {
+    private static final Logger LOG = LoggerFactory.getLogger(InterestTracker.class);
+
+    private static final String ID_PREFIX = "caps";
+    private static final int MAX_CACHED_CAPABILITIES = 2048;
+    private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
+
+    /**
+     * The capabilities for which the session's interests are published and its last items are sent. While that work is in
+     * progress, the value is {@link #INCOMPLETE}, so that the work is repeated after a failover.
+     */
+    private static final SessionAttribute<String> HANDLED =
+            SessionAttribute.of("pep-capabilities", "", text -> text, text -> text);
+
+    private static final String INCOMPLETE = "?";
+
+    private final FeatureContext context;
+    private final FeatureServices services;
+    private final PubSubStore store;
+    private final RemoteInterestStore remote;
+    private final EventNotifier notifier;
+    private final LastItemSender lastItems;
+    private final PubSubScheduler scheduler;
+
+    /** The sessions for which work is in progress. Each has at most one such task, however often its presence changes. */
+    private final Set<ClientSession> busy = ConcurrentHashMap.newKeySet();
+
+    /** The interests of verified capabilities, least recently used first. Guarded by itself. */
+    private final Map<String, NotificationInterests> verified = new LinkedHashMap<>(16, 0.75f, true);
+
+    public InterestTracker(
+            FeatureContext context,
+            PubSubStore store,
+            RemoteInterestStore remote,
+            EventNotifier notifier,
+            PubSubScheduler scheduler) {
+        this.context = context;
+        this.services = context.services();
+        this.store = store;
+        this.remote = remote;
+        this.notifier = notifier;
+        this.lastItems = new LastItemSender(context, store, notifier);
+        this.scheduler = scheduler;
+    }
+
+    public void install() {
+        context.onAvailable(this::onAvailable);
+        context.iqResponses(ID_PREFIX, this::onResult);
+        context.route().filter((stanza, source) -> {
+            if (source != null
+                    && !(source instanceof ClientSession)
+                    && (stanza instanceof Presence || stanza.isError())) {
+                onRemoteStanza(stanza);
+            }
+            return null;
+        });
+    }
+
+    private @Nullable NotificationInterests cached(EntityCapabilities capabilities) {
+        synchronized (verified) {
+            return verified.get(capabilities.key());
+        }
+    }
+
+    private void ask(BareJid account, Jid resource, EntityCapabilities capabilities) {
+        String id = ID_PREFIX + "-" + account + "/" + capabilities.key();
+        context.router().route(Iq.of(Iq.Type.GET, Jid.of(account.domain()), resource, id, capabilities.query()), null);
+    }
+
+    private void onResult(Iq result) {
+        String[] parts = result.id().substring(ID_PREFIX.length() + 1).split("/", 2);
+        Element info = result.type() == Iq.Type.RESULT ? result.child("query", DiscoInfo.INFO) : null;
+        Jid from = result.from();
+        if (info == null
+                || from == null
+                || parts.length < 2
+                || parts[1].length() > EntityCapabilities.MAX_KEY_CHARS
+                || !store.isAvailable()) {
+            return;
+        }
+        String key = parts[1];
+        NotificationInterests interests = EntityCapabilities.interests(info);
+        if (EntityCapabilities.verifies(key, info)) {
+            synchronized (verified) {
+                verified.put(key, interests);
+                if (verified.size() > MAX_CACHED_CAPABILITIES) {
+                    verified.remove(verified.keySet().iterator().next());
+                }
+            }
+        }
+        ClientSession session = scheduler.localSession(from);
+        if (session != null) {
+            session.onLoop(() -> {
+                EntityCapabilities current = capabilities(session);
+                if (current != null && current.key().equals(key)) {
+                    publish(session, key, interests);
+                }
+            });
+        } else if (Jid.parse(parts[0]) instanceof BareJid account && isRemoteContact(account, from)) {
+            publishRemote(account, from, key, interests);
+        }
+    }
+
+    // Sessions of this node. These methods run on the session's event loop.
+
+    /** Guests and anonymous users have neither nodes nor contacts, so their capabilities are of no use. */
+    private @Nullable EntityCapabilities capabilities(ClientSession session) {
+        Presence presence = session.presence();
+        return presence == null || session.priority() == Priority.ANONYMOUS ? null : EntityCapabilities.of(presence);
+    }
+
+    private void onAvailable(ClientSession session) {
+        EntityCapabilities capabilities = store.isAvailable() && !session.isClosed() ? capabilities(session) : null;
+        if (capabilities == null
+                || session.get(HANDLED)
+                        .equals(handled(
+                                capabilities.key(), session.presenceState().interests()))) {
+            return;
+        }
+        NotificationInterests interests = cached(capabilities);
+        if (interests == null) {
+            ask(session.address().bareJid(), session.address(), capabilities);
+        } else {
+            publish(session, capabilities.key(), interests);
+        }
+    }
+
+    /** The size of the interests is part of the value because unavailable presence clears them. */
+    private static String handled(String key, byte[] interests) {
+        return key + " " + interests.length;
+    }
+
+    private void publish(ClientSession session, String key, NotificationInterests interests) {
+        byte[] encoded = interests.encode();
+        if (!busy.add(session)) {
+            return; // The running task checks the session's capabilities again when it ends.
+        }
+        NotificationInterests added = session.get(HANDLED).equals(INCOMPLETE)
+                ? interests
+                : interests.without(
+                        NotificationInterests.decode(session.presenceState().interests()));
+        session.set(HANDLED, INCOMPLETE);
+        // An item that is published before the directory changes is read here, and a later one is sent by its
+        // publisher.
+        session.presenceState()
+                .setInterests(encoded)
+                .thenComposeAsync(published -> lastItems.sendAll(session, added), session::runLater)
+                .whenComplete((sent, failure) -> session.runLater(() -> {
+                    busy.remove(session);
+                    if (failure == null) {
+                        session.set(HANDLED, handled(key, encoded));
+                        onAvailable(session);
+                    } else {
+                        LOG.debug(
+                                "could not send the last PEP items to {}; will retry: {}", session, failure.toString());
+                        services.timers().after(RETRY_DELAY, () -> session.runLater(() -> onAvailable(session)));
+                    }
+                }));
+    }
+
+    // Contacts on other servers and on components.
+
+    private boolean isRemoteContact(BareJid account, Jid entity) {
+        return services.domains().test(account.domain())
+                && !services.domains().test(entity.domain())
+                && context.presence().get().isInRoster(account, entity);
+    }
+
+    private void onRemoteStanza(Stanza stanza) {
+        Jid from = stanza.from();
+        Jid to = stanza.to();
+        if (from == null || to == null || !(to.bare() instanceof BareJid account) || !store.isAvailable()) {
+            return;
+        }
+        if (stanza instanceof Presence presence && presence.type() == Presence.Type.AVAILABLE) {
+            if (isRemoteContact(account, from)) {
+                onRemoteAvailable(account, from, presence);
+            }
+        } else if (stanza instanceof Presence presence
+                ? presence.type() == Presence.Type.UNAVAILABLE
+                : stanza instanceof Message && to.equals(account)) {
+            // The resource has gone, or has returned a notification.
+            if (isRemoteContact(account, from) || remote.get(account, from) != null) {
+                scheduler.background(from, loop -> remote.remove(account, from));
+            }
+        }
+    }
+
+    private void onRemoteAvailable(BareJid account, Jid resource, Presence presence) {
+        EntityCapabilities capabilities = EntityCapabilities.of(presence);
+        if (capabilities == null) {
+            return;
+        }
+        RemoteInterestStore.Entry known = remote.get(account, resource);
+        NotificationInterests interests = known != null && known.capabilities().equals(capabilities.key())
+                ? known.interests()
+                : cached(capabilities);
+        if (interests == null) {
+            ask(account, resource, capabilities);
+        } else {
+            publishRemote(account, resource, capabilities.key(), interests);
+        }
+    }
+
+    private void publishRemote(BareJid account, Jid resource, String key, NotificationInterests interests) {
+        scheduler.background(resource, loop -> {
+            RemoteInterestStore.Entry known = remote.get(account, resource);
+            if (known == null ? interests.isEmpty() : known.capabilities().equals(key) && !remote.needsRefresh(known)) {
+                return CompletableFuture.completedFuture(null);
+            }
+            NotificationInterests added = known == null ? interests : interests.without(known.interests());
+            return remote.put(account, resource, key, interests)
+                    .thenComposeAsync(
+                            stored -> context.presence().get().isSubscriber(account, resource)
+                                    ? lastItems.send(account, resource, added, loop)
+                                    : CompletableFuture.completedFuture(null),
+                            loop);
+        });
+    }
+
+    /** Sends the account's last items to the resources of a contact whose subscription it has just approved. */
+    public void onSubscriberAdded(BareJid account, Jid contact) {
+        if (store.isAvailable()) {
+            notifier.interests(account, contact)
+                    .forEach((resource, interests) ->
+                            scheduler.background(resource, loop -> lastItems.send(account, resource, interests, loop)));
+        }
+    }
+}

@@ -1,0 +1,5 @@
+/** Sends event notifications, and learns from entity capabilities (XEP-0115) which resources want them. */
+@NullMarked
+package org.trestle.xmpp.feature.pubsub.notify;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,93 @@
+package org.trestle.xmpp.feature.pubsub.protocol;
+
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.feature.DiscoInfo;
+import org.trestle.xmpp.feature.FeatureContext;
+import org.trestle.xmpp.feature.IqRequest;
+import org.trestle.xmpp.feature.pubsub.model.PubSubNamespaces;
+import org.trestle.xmpp.feature.pubsub.store.PubSubStore;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.route.DomainService;
+import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.Presence;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaError;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
+import org.trestle.xmpp.xml.Element;
+
+/** The publish-subscribe service at the subdomain {@code pubsub} of each local domain. A component of that name takes precedence. */
+public final class PubSubService implements DomainService {
+    private static final String PREFIX = "pubsub.";
+
+    private final FeatureContext context;
+    private final PubSubStore store;
+    private final PubSubDispatcher dispatcher;
+    private final PubSubDiscovery discovery;
+
+    public PubSubService(
+            FeatureContext context, PubSubStore store, PubSubDispatcher dispatcher, PubSubDiscovery discovery) {
+        this.context = context;
+        this.store = store;
+        this.dispatcher = dispatcher;
+        this.discovery = discovery;
+    }
+
+    @Override
+    public boolean serves(String domain) {
+        return domain.startsWith(PREFIX)
+                && store.isAvailable()
+                && context.services().domains().test(domain.substring(PREFIX.length()));
+    }
+
+    /** Returns the service as an item of a local domain, unless its address is used for something else. */
+    public List<DiscoInfo.Item> items(String domain) {
+        String service = PREFIX + domain;
+        boolean isTaken = context.services().domains().test(service)
+                || context.components().get().contains(service);
+        return serves(service) && !isTaken
+                ? List.of(new DiscoInfo.Item(service, null, "Publish-subscribe"))
+                : List.of();
+    }
+
+    @Override
+    public void handle(Stanza stanza, Jid to, @Nullable StanzaSource source) {
+        Consumer<Stanza> reply = response -> {
+            if (source instanceof Endpoint endpoint) {
+                endpoint.onLoop(() -> {
+                    if (endpoint.deliver(response, null) == Endpoint.Delivery.CLOSED) {
+                        context.router().route(response, null);
+                    }
+                });
+            } else {
+                context.router().route(response, null);
+            }
+        };
+        List<Element> children = stanza instanceof Iq iq && iq.isRequest() ? iq.children() : List.of();
+        if (stanza instanceof Iq iq && children.size() == 1 && to.local() == null && to.resource() == null) {
+            handle(new IqRequest(iq, children.get(0), reply), to);
+        } else if (!(stanza instanceof Presence)) {
+            Stanza error = StanzaError.of(Condition.SERVICE_UNAVAILABLE).error(stanza);
+            if (error != null) {
+                reply.accept(error);
+            }
+        }
+    }
+
+    private void handle(IqRequest request, Jid service) {
+        Element child = request.element();
+        boolean isGet = request.iq().type() == Iq.Type.GET;
+        if (child.is("pubsub", PubSubNamespaces.PUBSUB) || child.is("pubsub", PubSubNamespaces.OWNER)) {
+            dispatcher.handle(request);
+        } else if (isGet && (child.is("query", DiscoInfo.INFO) || child.is("query", PubSubDiscovery.ITEMS))) {
+            discovery.handleServiceRequest(request, service);
+        } else if (isGet && child.is("ping", "urn:xmpp:ping")) {
+            request.answer();
+        } else {
+            request.refuse(StanzaError.of(Condition.SERVICE_UNAVAILABLE));
+        }
+    }
+}

@@ -1,0 +1,210 @@
+package org.trestle.xmpp.feature.pubsub.store;
+
+import java.nio.ByteBuffer;
+import java.nio.IntBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.IntPredicate;
+import java.util.function.Predicate;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.Tables;
+import org.trestle.xmpp.feature.pubsub.model.PubSubErrors;
+import org.trestle.xmpp.feature.pubsub.model.PubSubLimits;
+import org.trestle.xmpp.feature.pubsub.model.PubSubNode;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
+import org.trestle.xmpp.stanza.StanzaErrorException;
+
+/**
+ * The replicated tables that index the accounts' records, for lookups that must not wait for the disk or that cannot start
+ * from the account. They change in the same command as the records. Thread-safe.
+ */
+public final class PubSubIndexStore {
+    /** Maps "service/node" to the account that stores a node of a publish-subscribe service. */
+    static final String NAMES = "pubsub-nodes";
+
+    /** Maps a node that has affiliations or subscriptions to the hash codes of their bare JIDs. */
+    static final String MEMBERS = Accounts.DATA_TABLE_PREFIX + "pubsub-members";
+
+    /** Maps an account to the SHA-1 hash of its avatar. */
+    static final String AVATARS = Accounts.DATA_TABLE_PREFIX + "avatar";
+
+    /** A node and the account that stores it. */
+    public record Location(BareJid account, Jid service, String name) {}
+
+    /** Receives the changes of avatars on the thread that applies the log. */
+    @FunctionalInterface
+    public interface AvatarListener {
+        /** {@code oldHash} is null if the account had no avatar. */
+        void changed(String account, @Nullable String oldHash);
+    }
+
+    private final Tables tables;
+
+    PubSubIndexStore(Cluster cluster) {
+        this.tables = cluster.tables();
+    }
+
+    private static String text(Row row) {
+        return new String(row.value(), StandardCharsets.UTF_8);
+    }
+
+    private static String nameKey(Jid service, String name) {
+        return service + "/" + name;
+    }
+
+    public @Nullable String avatarHash(BareJid account) {
+        Row row = tables.get(AVATARS, account.toString());
+        return row == null ? null : text(row);
+    }
+
+    public Subscription watchAvatars(AvatarListener listener) {
+        return tables.watch(
+                AVATARS,
+                (before, after) -> listener.changed(
+                        Objects.requireNonNull(before == null ? after : before).key(),
+                        before == null ? null : text(before)));
+    }
+
+    /** Returns the account that stores a node of a service, or null if the node does not exist. */
+    public @Nullable BareJid creator(Jid service, String name) {
+        Row row = tables.get(NAMES, nameKey(service, name));
+        return row == null ? null : BareJid.of(text(row));
+    }
+
+    /** Returns the names of a service's nodes in order. */
+    public List<String> names(Jid service) {
+        String prefix = nameKey(service, "");
+        return tables.rows(NAMES, prefix).stream()
+                .map(row -> row.key().substring(prefix.length()))
+                .toList();
+    }
+
+    /** Returns the accounts that store nodes of the service with which the entity may be affiliated or to which it may be subscribed. */
+    public Set<BareJid> creatorsOfNodesInvolving(Jid service, Jid entity) {
+        Set<BareJid> creators = new LinkedHashSet<>();
+        if (entity.bare() instanceof BareJid account) {
+            creators.add(account);
+        }
+        int hash = entity.bare().toString().hashCode();
+        for (Location node : nodesWithMembers(each -> each == hash)) {
+            if (node.service().equals(service)) {
+                creators.add(node.account());
+            }
+        }
+        return creators;
+    }
+
+    /** Returns the nodes in which the {@link String#hashCode} of a member's bare JID or of its domain matches. */
+    public List<Location> nodesWithMembers(IntPredicate matches) {
+        List<Location> nodes = new ArrayList<>();
+        for (Iterator<Row> rows = tables.rowsFrom(MEMBERS, 0); rows.hasNext(); ) {
+            Row row = rows.next();
+            IntBuffer hashes = ByteBuffer.wrap(row.value()).asIntBuffer();
+            if (IntStream.range(0, hashes.limit()).map(hashes::get).anyMatch(matches)) {
+                String[] parts = row.key().split("/", 3);
+                nodes.add(new Location(BareJid.of(parts[0]), Jid.of(parts[1]), parts[2]));
+            }
+        }
+        return nodes;
+    }
+
+    /** Releases the names of the service nodes whose accounts have been deleted, together with their records. */
+    public CompletionStage<Void> releaseNames(Predicate<String> isDeleted) {
+        Change.Builder change = Change.of();
+        List<Row> stale = tables.rows(NAMES).stream()
+                .filter(row -> isDeleted.test(text(row)))
+                .limit(PubSubLimits.MAX_NODES)
+                .toList();
+        stale.forEach(row -> change.delete(NAMES, row.key(), row.version()));
+        return stale.isEmpty()
+                ? CompletableFuture.completedFuture(null)
+                : tables.commit(change.build()).thenCompose(outcome -> releaseNames(isDeleted));
+    }
+
+    /** Adds the table writes that correspond to the writes of a transaction. */
+    void addTo(Change.Builder change, AccountTransaction transaction) throws StanzaErrorException {
+        String account = transaction.account().toString();
+        String hash = transaction.avatarHash();
+        if (hash != null) {
+            update(change, AVATARS, account, hash.getBytes(StandardCharsets.UTF_8));
+        }
+        for (AccountTransaction.NodeChange each : transaction.nodeChanges()) {
+            PubSubNode node = each.node();
+            update(
+                    change,
+                    MEMBERS,
+                    account + "/" + nameKey(each.service(), each.name()),
+                    node == null ? new byte[0] : memberHashes(node));
+            if (!each.service().equals(transaction.account())) {
+                updateName(change, nameKey(each.service(), each.name()), account, node != null);
+            }
+        }
+    }
+
+    private void updateName(Change.Builder change, String key, String account, boolean exists)
+            throws StanzaErrorException {
+        Row row = tables.get(NAMES, key);
+        boolean isOwn = row != null && text(row).equals(account);
+        if (!exists) {
+            if (row != null && isOwn) {
+                change.delete(NAMES, key, row.version());
+            }
+        } else if (row == null) {
+            if (tables.size(NAMES) >= PubSubLimits.MAX_SERVICE_NODES) {
+                throw PubSubErrors.of(
+                        Condition.RESOURCE_CONSTRAINT,
+                        "max-nodes-exceeded",
+                        "the service has reached its limit of " + PubSubLimits.MAX_SERVICE_NODES
+                                + " nodes; contact the administrator");
+            }
+            change.put(NAMES, key, account.getBytes(StandardCharsets.UTF_8), Change.ABSENT);
+        } else if (!isOwn) {
+            throw new StanzaErrorException(Condition.CONFLICT, "a node with this name exists already");
+        }
+    }
+
+    /** Writes a row if it differs. An empty value deletes the row. */
+    private void update(Change.Builder change, String table, String key, byte[] value) {
+        Row row = tables.get(table, key);
+        if (value.length == 0) {
+            if (row != null) {
+                change.delete(table, key);
+            }
+        } else if (row == null || !Arrays.equals(row.value(), value)) {
+            change.put(table, key, value);
+        }
+    }
+
+    /** The first label of each domain is included because a call bridge, whose name it may be, can be deleted with all its users. */
+    private static byte[] memberHashes(PubSubNode node) {
+        int[] hashes = Stream.concat(node.affiliations().keySet().stream(), node.subscriptions().stream())
+                .flatMap(member -> Stream.of(
+                        member.bare().toString(),
+                        member.domain(),
+                        member.domain().split("\\.", 2)[0]))
+                .mapToInt(String::hashCode)
+                .distinct()
+                .sorted()
+                .toArray();
+        ByteBuffer bytes = ByteBuffer.allocate(hashes.length * Integer.BYTES);
+        bytes.asIntBuffer().put(hashes);
+        return bytes.array();
+    }
+}

@@ -1,0 +1,100 @@
+package org.trestle.xmpp.feature.pubsub.store;
+
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.NodeMemory;
+import org.trestle.cluster.budget.Resource;
+import org.trestle.xmpp.feature.AccountTaskQueue;
+import org.trestle.xmpp.feature.FeatureServices;
+import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.policy.PeerPriorities;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
+import org.trestle.xmpp.stanza.StanzaErrorException;
+
+/**
+ * Admits and orders the work that peers cause. The tasks of one bare JID run one at a time, which keeps its requests in order
+ * and gives every peer the same share of the store. The waiting tasks are limited per peer and in total. Thread-safe.
+ */
+public final class PubSubScheduler {
+    private static final Logger LOG = LoggerFactory.getLogger(PubSubScheduler.class);
+
+    private static final int HEAP_PERCENT = 4;
+
+    /** One peer may use this fraction of the budget. */
+    private static final int PEER_SHARE_DIVISOR = 3;
+
+    private static final int TASK_BYTES = 1024;
+
+    /** A waiting request holds its parsed elements, which occupy about this multiple of its serialized size. */
+    private static final int PARSED_FACTOR = 3;
+
+    private final FeatureServices services;
+    private final PeerPriorities priorities;
+    private final Budget budget;
+    private final Map<Jid, Long> bytesByPeer = new ConcurrentHashMap<>();
+    private final AccountTaskQueue queue = new AccountTaskQueue();
+
+    public PubSubScheduler(FeatureServices services) {
+        this.services = services;
+        this.priorities = services.priorities();
+        this.budget = new Budget(Resource.PUBSUB_REQUESTS, NodeMemory.heapPercent(HEAP_PERCENT), services.registry());
+    }
+
+    /** Returns the session with this address if it is on this node. */
+    public @Nullable ClientSession localSession(Jid address) {
+        Binding binding = address instanceof FullJid full
+                ? services.cluster().directory().binding(full.bareJid().toString(), full.resource())
+                : null;
+        return binding != null && services.endpoints().get(binding.session()) instanceof ClientSession session
+                ? session
+                : null;
+    }
+
+    /**
+     * Runs a task after the peer's earlier ones. The task gets the caller's event loop, on which it also starts.
+     *
+     * @param requestBytes the size of the stanza that the task holds
+     * @return fails with a {@link StanzaErrorException} if too many tasks are waiting
+     */
+    public <T> CompletionStage<T> submit(Jid peer, int requestBytes, Function<Executor, CompletionStage<T>> task) {
+        Jid key = peer.bare();
+        long bytes = TASK_BYTES + (long) requestBytes * PARSED_FACTOR;
+        long held = bytesByPeer.merge(key, bytes, Long::sum);
+        if ((held > bytes && held > budget.limit() / PEER_SHARE_DIVISOR)
+                || !budget.tryAcquire(bytes, priorities.of(peer))) {
+            release(key, bytes);
+            return CompletableFuture.failedFuture(new StanzaErrorException(
+                    Condition.RESOURCE_CONSTRAINT,
+                    "too many requests are waiting for the server's storage; try again later"));
+        }
+        Executor loop = services.cluster().bus().loop();
+        return queue.submit(key, loop, () -> task.apply(loop)).whenComplete((result, failure) -> {
+            budget.release(bytes);
+            release(key, bytes);
+        });
+    }
+
+    /** Submits a task that has no requester to report a failure to. The peer's next presence causes the task again. */
+    public void background(Jid peer, Function<Executor, CompletionStage<?>> task) {
+        submit(peer, 0, loop -> task.apply(loop).thenAccept(result -> {})).whenComplete((done, failure) -> {
+            if (failure != null) {
+                LOG.debug("could not update the PEP notifications of {}: {}", peer, failure.toString());
+            }
+        });
+    }
+
+    private void release(Jid key, long bytes) {
+        bytesByPeer.computeIfPresent(key, (peer, held) -> held == bytes ? null : held - bytes);
+    }
+}

@@ -1,0 +1,150 @@
+package org.trestle.xmpp.feature.pubsub.store;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.time.Timers;
+import org.trestle.store.KeyQuery;
+import org.trestle.store.Store;
+import org.trestle.store.StoreWrite;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.feature.pubsub.model.PubSubEvent;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
+import org.trestle.xmpp.stanza.StanzaErrorException;
+
+/**
+ * Runs {@linkplain AccountTransaction transactions} on the keyed records of accounts. A transaction commits as one
+ * conditional command, and is retried if another node has written first. Thread-safe.
+ */
+public final class PubSubStore {
+    private static final int MAX_ATTEMPTS = 50;
+
+    /** The result of a transaction that has been committed, and the events to send. */
+    public record Committed<T>(T result, List<PubSubEvent> events) {}
+
+    private final Store store;
+    private final Tables tables;
+    private final Timers timers;
+    private final PubSubIndexStore index;
+
+    public PubSubStore(Cluster cluster, Store store, Timers timers) {
+        this.store = store;
+        this.tables = cluster.tables();
+        this.timers = timers;
+        this.index = new PubSubIndexStore(cluster);
+    }
+
+    /** Returns whether every member of the cluster has a store. */
+    public boolean isAvailable() {
+        return store.isAvailable();
+    }
+
+    public PubSubIndexStore index() {
+        return index;
+    }
+
+    /**
+     * Runs a transaction. A change completes when every reachable node has applied it, so a client that learns of the
+     * change can read it on any node.
+     *
+     * @param sender the session on whose behalf the change is committed, or null
+     * @param executor runs the work and completes the result
+     * @return fails with the work's {@link StanzaErrorException}, a {@link StoreException}, or the failure of the commit
+     */
+    public <T> CompletionStage<Committed<T>> run(
+            BareJid account, @Nullable Endpoint sender, Executor executor, AccountTransaction.Work<T> work) {
+        Execution<T> execution = new Execution<>(account, sender, executor, work);
+        execution.evaluate();
+        return execution.result;
+    }
+
+    /** One transaction with its reads and retries. Its steps run one after another. */
+    private final class Execution<T> {
+        private final BareJid account;
+        private final @Nullable Endpoint sender;
+        private final Executor executor;
+        private final AccountTransaction.Work<T> work;
+        private final CompletableFuture<Committed<T>> result = new CompletableFuture<>();
+        private RecordCache cache;
+        private int attempts;
+
+        Execution(BareJid account, @Nullable Endpoint sender, Executor executor, AccountTransaction.Work<T> work) {
+            this.account = account;
+            this.sender = sender;
+            this.executor = executor;
+            this.work = work;
+            this.cache = new RecordCache(account);
+        }
+
+        void evaluate() {
+            try {
+                AccountTransaction transaction =
+                        new AccountTransaction(account, cache, timers.now().toEpochMilli());
+                Committed<T> committed = new Committed<>(work.run(transaction), transaction.events());
+                if (transaction.hasWrites()) {
+                    commit(transaction, committed);
+                } else {
+                    result.complete(committed);
+                }
+            } catch (RecordCache.MissException miss) {
+                read(miss.query());
+            } catch (StanzaErrorException | RuntimeException failure) {
+                result.completeExceptionally(failure);
+            }
+        }
+
+        private void read(KeyQuery query) {
+            then(store.read(query), page -> {
+                KeyQuery next = cache.add(query, page);
+                if (next == null) {
+                    evaluate();
+                } else {
+                    read(next);
+                }
+            });
+        }
+
+        private void commit(AccountTransaction transaction, Committed<T> committed) throws StanzaErrorException {
+            Change.Builder change = Change.of();
+            index.addTo(change, transaction);
+            StoreWrite write = store.write();
+            transaction.addTo(write);
+            write.addTo(change);
+            then(sender == null ? tables.commit(change.build()) : sender.commit(tables, change.build()), outcome -> {
+                if (outcome.applied()) {
+                    then(tables.awaitAppliedEverywhere().handle((done, failure) -> committed), result::complete);
+                } else if (++attempts < MAX_ATTEMPTS) {
+                    cache = new RecordCache(account);
+                    evaluate();
+                } else {
+                    result.completeExceptionally(new StanzaErrorException(
+                            Condition.RESOURCE_CONSTRAINT,
+                            "the account's data is being changed by too many requests at once; try again"));
+                }
+            });
+        }
+
+        private <V> void then(CompletionStage<V> step, Consumer<V> next) {
+            step.whenCompleteAsync(
+                            (value, failure) -> {
+                                if (failure == null) {
+                                    next.accept(value);
+                                }
+                            },
+                            executor)
+                    .whenComplete((value, failure) -> {
+                        if (failure != null) {
+                            result.completeExceptionally(Failures.cause(failure));
+                        }
+                    });
+        }
+    }
+}

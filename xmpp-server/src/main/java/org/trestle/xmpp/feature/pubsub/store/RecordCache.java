@@ -1,0 +1,111 @@
+package org.trestle.xmpp.feature.pubsub.store;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import org.trestle.store.KeyQuery;
+import org.trestle.store.KeyedPage;
+import org.trestle.store.KeyedRecord;
+import org.trestle.xmpp.jid.BareJid;
+
+/** The records of one account that a transaction has read so far. It is used by one thread at a time. */
+final class RecordCache {
+    /** Aborts a run of a transaction that needs records which have not been read yet. */
+    static final class MissException extends RuntimeException {
+        private static final long serialVersionUID = 1L;
+
+        private final transient KeyQuery query;
+
+        private MissException(KeyQuery query) {
+            super(null, null, false, false);
+            this.query = query;
+        }
+
+        KeyQuery query() {
+            return query;
+        }
+    }
+
+    private final String owner;
+    private final List<KeyedPage> pages = new ArrayList<>();
+    private final Set<String> listedPrefixes = new HashSet<>();
+    private final NavigableMap<String, Integer> sizes = new TreeMap<>();
+    private final Map<String, byte[]> values = new HashMap<>();
+    private final Set<String> absent = new HashSet<>();
+
+    RecordCache(BareJid account) {
+        this.owner = account.toString();
+    }
+
+    /** Returns the pages on which a write depends. */
+    List<KeyedPage> pages() {
+        return pages;
+    }
+
+    /** Adds the result of a query. Returns the query for the next page of a listing, or null. */
+    @Nullable
+    KeyQuery add(KeyQuery query, KeyedPage page) {
+        pages.add(page);
+        for (KeyedRecord record : page.records()) {
+            sizes.put(record.key(), record.size());
+            if (query.values()) {
+                values.put(record.key(), record.value());
+            }
+        }
+        if (!page.complete()) {
+            return query.values()
+                    ? null
+                    : query.after(page.records().get(page.records().size() - 1).key());
+        }
+        if (query.values()) {
+            query.keys().stream().filter(key -> !values.containsKey(key)).forEach(absent::add);
+        } else {
+            listedPrefixes.add(query.prefix());
+        }
+        return null;
+    }
+
+    private boolean isListed(String key) {
+        return listedPrefixes.stream().anyMatch(key::startsWith);
+    }
+
+    /** Returns the size of each value whose key starts with the prefix. */
+    NavigableMap<String, Integer> list(String prefix) {
+        if (!isListed(prefix)) {
+            throw new MissException(KeyQuery.prefix(owner, prefix).withoutValues());
+        }
+        return new TreeMap<>(withPrefix(sizes, prefix));
+    }
+
+    /** Returns a view of the entries whose keys start with the prefix. Keys never contain U+FFFF, which XML forbids. */
+    static <V> SortedMap<String, V> withPrefix(NavigableMap<String, V> map, String prefix) {
+        return map.subMap(prefix, prefix + Character.MAX_VALUE);
+    }
+
+    void load(List<String> keys) {
+        List<String> missing = keys.stream()
+                .filter(key ->
+                        !values.containsKey(key) && !absent.contains(key) && (sizes.containsKey(key) || !isListed(key)))
+                .limit(KeyQuery.MAX_RECORDS)
+                .toList();
+        if (!missing.isEmpty()) {
+            throw new MissException(KeyQuery.keys(owner, missing));
+        }
+    }
+
+    byte @Nullable [] get(String key) {
+        load(List.of(key));
+        return values.get(key);
+    }
+
+    boolean contains(String key) {
+        return sizes.containsKey(key) || get(key) != null;
+    }
+}

@@ -1,0 +1,18 @@
+package org.trestle.xmpp.session;
+
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.Presence;
+
+/** Lets a feature take part in the presence of accounts. The methods must not block. */
+public interface PresenceExtension {
+    PresenceExtension NONE = new PresenceExtension() {};
+
+    /** Returns a client's broadcast or directed available presence as it is to be sent. Runs on the session's event loop. */
+    default Presence outgoing(ClientSession session, Presence presence) {
+        return presence;
+    }
+
+    /** Called on one node, on an event loop, when a contact has become a subscriber to the presence of a connected account. */
+    default void subscriberAdded(BareJid account, Jid contact) {}
+}
