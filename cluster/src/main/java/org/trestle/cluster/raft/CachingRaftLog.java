@@ -27,12 +27,15 @@ final class CachingRaftLog extends RaftLog {
     private final Writer writer;
     private final IdleSegmentRoller segmentRoller;
     private final LogFlusher flushes;
+    private final SnapshotPolicy snapshots;
 
-    private CachingRaftLog(RaftContext raft, SegmentedJournal<RaftLogEntry> journal, ProcessHalter halt)
+    private CachingRaftLog(
+            RaftContext raft, SegmentedJournal<RaftLogEntry> journal, ProcessHalter halt, SnapshotPolicy snapshots)
             throws ReflectiveOperationException {
         super(journal, false);
         this.raft = raft;
         this.journal = journal;
+        this.snapshots = snapshots;
         this.writer = new Writer();
         this.segmentRoller = new IdleSegmentRoller(journal);
         this.flushes = new LogFlusher(journal, halt);
@@ -41,9 +44,10 @@ final class CachingRaftLog extends RaftLog {
 
     /** Replaces the log that Atomix has opened. Must be called before the first read or write. */
     @SuppressWarnings("unchecked") // the declared types of the fields
-    static void set(RaftContext raft, ProcessHalter halt) throws ReflectiveOperationException {
+    static void set(RaftContext raft, ProcessHalter halt, SnapshotPolicy snapshots)
+            throws ReflectiveOperationException {
         Object journal = field(RaftLog.class, "journal").get(raft.getLog());
-        CachingRaftLog log = new CachingRaftLog(raft, (SegmentedJournal<RaftLogEntry>) journal, halt);
+        CachingRaftLog log = new CachingRaftLog(raft, (SegmentedJournal<RaftLogEntry>) journal, halt, snapshots);
         raft.getLogReader().close();
         field(RaftContext.class, "raftLog").set(raft, log);
         field(RaftContext.class, "logWriter").set(raft, log.writer);
@@ -62,7 +66,9 @@ final class CachingRaftLog extends RaftLog {
      */
     @Override
     public boolean isCompactable(long index) {
-        return super.isCompactable(index) && !(raft.getRole() == RaftServer.Role.LEADER && sending());
+        return super.isCompactable(index)
+                && !(raft.getRole() == RaftServer.Role.LEADER && sending())
+                && snapshots.isDue(journal.segments().size() - 1);
     }
 
     private boolean sending() {

@@ -82,7 +82,10 @@ final class RaftContextFactory {
                             return before;
                         }
                     };
-            CachingRaftLog.set(context, options.halt());
+            CachingRaftLog.set(
+                    context,
+                    options.halt(),
+                    new SnapshotPolicy(path.toFile(), options.segmentBytes(), type.machine()::allowsSnapshot));
             ApplyThrottle.set(context, sessions);
             forgetCancelled(context.getThreadContext());
             context.setElectionTimeout(settings.tuning().election());

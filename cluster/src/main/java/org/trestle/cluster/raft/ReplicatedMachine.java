@@ -64,6 +64,11 @@ final class ReplicatedMachine {
         return retired.contains(MemberIds.number(node));
     }
 
+    /** See {@link StateMachine#allowsSnapshot}. Thread-safe. */
+    boolean allowsSnapshot() {
+        return stateMachine.allowsSnapshot();
+    }
+
     byte[] apply(long index, byte[] entry) {
         Batch batch = Batch.decode(entry);
         byte[] results = dedup.duplicateResults(batch);

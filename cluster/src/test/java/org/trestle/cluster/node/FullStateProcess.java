@@ -25,7 +25,7 @@ final class FullStateProcess {
 
     private static final int ACCOUNT_BYTES = 300;
     private static final int MESSAGE_BYTES = 190_000;
-    private static final int REWRITES = 100;
+    private static final int REWRITES = 220;
 
     private FullStateProcess() {}
 

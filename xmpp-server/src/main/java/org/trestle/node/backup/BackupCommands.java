@@ -88,7 +88,11 @@ public final class BackupCommands implements Capability {
     }
 
     private RestoreResult restore(Request request) throws ConsoleException, IOException {
-        return new RestoreProcedure(dependencies.cluster(), dependencies.membership(), dependencies.own())
+        return new RestoreProcedure(
+                        dependencies.cluster(),
+                        dependencies.membership(),
+                        dependencies.own(),
+                        dependencies.snapshots().sections())
                 .run(
                         request,
                         new NodeFilesRestorer(

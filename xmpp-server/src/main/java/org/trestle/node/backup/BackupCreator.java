@@ -36,6 +36,7 @@ public final class BackupCreator {
     private final ClusterQuery query;
     private final InstantSource clock;
     private final SecureRandom random = new SecureRandom();
+    private final BackupSections sections = new BackupSections();
 
     /**
      * Also registers the handler for requests from other nodes.
@@ -74,6 +75,15 @@ public final class BackupCreator {
         }
     }
 
+    /** Includes a section in every backup, and restores it from those that have it. */
+    public void add(BackupSection section) {
+        sections.add(section);
+    }
+
+    BackupSections sections() {
+        return sections;
+    }
+
     SecureRandom random() {
         return random;
     }
@@ -97,8 +107,14 @@ public final class BackupCreator {
                 caution(),
                 cluster.status().clustered(),
                 members());
-        BackupWriter.write(to, cipher, contents, tables);
-        return BackupSummary.of(contents, tables);
+        Map<String, Long> items = BackupWriter.write(
+                to,
+                cipher,
+                contents,
+                tables,
+                sections.withData(),
+                BackupSections.savedOwners(tables, cluster.tables()));
+        return BackupSummary.of(contents, tables, items);
     }
 
     private List<BackupManifest.Member> members() throws ConsoleException {

@@ -16,11 +16,17 @@ final class BackupReader {
     private final DataInputStream in;
     private final BackupManifest contents;
     private String table = "";
+    private boolean hasSections;
+    private boolean inSection;
 
     BackupReader(InputStream from, BackupCipher cipher) throws IOException {
         try {
-            in = BackupWriter.FORMAT.open(
-                    new BufferedInputStream(new DecryptingInputStream(from, cipher), BackupCipher.BLOCK_BYTES));
+            InputStream plain =
+                    new BufferedInputStream(new DecryptingInputStream(from, cipher), BackupCipher.BLOCK_BYTES);
+            plain.mark(1);
+            hasSections = plain.read() != BackupWriter.FORMAT.version();
+            plain.reset();
+            in = (hasSections ? BackupWriter.FORMAT_WITH_SECTIONS : BackupWriter.FORMAT).open(plain);
             contents = BackupManifest.read(in);
             table = in.readUTF();
         } catch (UnreadableException exception) {
@@ -55,12 +61,52 @@ final class BackupReader {
                 return new Row(table, in.readUTF(), ByteFormat.bytes(in), 0);
             }
             table = in.readUTF();
-            if (table.isEmpty() && in.read() >= 0) {
-                throw new UnusableFileException("it has extra data at the end; use another copy");
+            if (table.isEmpty() && !hasSections) {
+                requireEnd();
             }
             return null;
         } catch (EOFException failure) {
             throw truncated();
+        }
+    }
+
+    /** Skips to the next section and returns its name, or the empty string after the last one. */
+    String nextSection() throws IOException {
+        while (!table.isEmpty()) {
+            next();
+        }
+        while (inSection) {
+            nextEntry();
+        }
+        if (!hasSections) {
+            return "";
+        }
+        try {
+            String name = in.readUTF();
+            inSection = !name.isEmpty();
+            hasSections = inSection;
+            if (!hasSections) {
+                requireEnd();
+            }
+            return name;
+        } catch (EOFException failure) {
+            throw truncated();
+        }
+    }
+
+    /** Returns the next entry of the current section, or null at its end. */
+    BackupSection.@Nullable Entry nextEntry() throws IOException {
+        try {
+            inSection = inSection && in.readBoolean();
+            return inSection ? new BackupSection.Entry(in.readUTF(), in.readInt(), ByteFormat.bytes(in)) : null;
+        } catch (EOFException failure) {
+            throw truncated();
+        }
+    }
+
+    private void requireEnd() throws IOException {
+        if (in.read() >= 0) {
+            throw new UnusableFileException("it has extra data at the end; use another copy");
         }
     }
 }

@@ -16,8 +16,14 @@ import org.trestle.cluster.state.StateMemory;
  * @param rows the number of rows in each table
  * @param domains the XMPP domains
  * @param memory the memory that the tables occupy in a node, in bytes
+ * @param sections the number of items in each {@link BackupSection}
  */
-record BackupSummary(BackupManifest contents, Map<String, Integer> rows, List<String> domains, long memory) {
+record BackupSummary(
+        BackupManifest contents,
+        Map<String, Integer> rows,
+        List<String> domains,
+        long memory,
+        Map<String, Long> sections) {
 
     private static final String DOMAINS = "domains";
 
@@ -36,12 +42,12 @@ record BackupSummary(BackupManifest contents, Map<String, Integer> rows, List<St
     }
 
     /** Summarizes the tables that were just written. */
-    static BackupSummary of(BackupManifest contents, TablesImage tables) {
+    static BackupSummary of(BackupManifest contents, TablesImage tables, Map<String, Long> sections) {
         Map<String, Integer> rows = new TreeMap<>();
         tables.names().forEach(table -> rows.put(table, tables.size(table)));
         List<String> domains = new ArrayList<>();
         tables.rows(DOMAINS).forEachRemaining(row -> domains.add(row.key()));
-        return new BackupSummary(contents, rows, domains, 0);
+        return new BackupSummary(contents, rows, domains, 0, sections);
     }
 
     static BackupSummary of(BackupReader backup) throws IOException {
@@ -60,13 +66,22 @@ record BackupSummary(BackupManifest contents, Map<String, Integer> rows, List<St
             }
             rows.put(table, count);
         }
-        return new BackupSummary(backup.contents(), rows, domains, memory);
+        Map<String, Long> sections = new TreeMap<>();
+        for (String name = backup.nextSection(); !name.isEmpty(); name = backup.nextSection()) {
+            long items = 0;
+            for (BackupSection.Entry entry = backup.nextEntry(); entry != null; entry = backup.nextEntry()) {
+                items += entry.items();
+            }
+            sections.put(name, items);
+        }
+        return new BackupSummary(backup.contents(), rows, domains, memory, sections);
     }
 
     /** Returns the counts by their JSON field names. */
     Map<String, Integer> counts() {
         Map<String, Integer> counts = new LinkedHashMap<>();
         COUNTED.forEach((name, table) -> counts.put(name, rows.getOrDefault(table, 0)));
+        sections.forEach((name, items) -> counts.put(name, (int) Math.min(items, Integer.MAX_VALUE)));
         return counts;
     }
 

@@ -7,31 +7,60 @@ import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Predicate;
 import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.TablesImage;
+import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.muc.maintenance.RoomBackup;
 
 /** Writes a backup row by row, holding at most one block in memory. */
 final class BackupWriter {
     static final ByteFormat FORMAT = new ByteFormat(1);
 
+    /** The format of a backup with sections. Earlier releases refuse it instead of restoring only a part. */
+    static final ByteFormat FORMAT_WITH_SECTIONS = new ByteFormat(2);
+
     private BackupWriter() {}
 
-    static void write(OutputStream to, BackupCipher cipher, BackupManifest contents, TablesImage tables)
-            throws IOException {
+    /** Writes a backup, and returns the number of items in each section. */
+    static Map<String, Long> write(
+            OutputStream to,
+            BackupCipher cipher,
+            BackupManifest contents,
+            TablesImage tables,
+            List<BackupSection> sections,
+            Predicate<String> savedOwners)
+            throws IOException, ConsoleException {
         EncryptingOutputStream encrypted = new EncryptingOutputStream(to, cipher);
-        FORMAT.write(new BufferedOutputStream(encrypted, BackupCipher.BLOCK_BYTES), out -> {
-            contents.write(out);
-            for (String table : order(tables)) {
-                rows(
-                        out,
-                        table,
-                        RoomBackup.isRoomTable(table) ? RoomBackup.rowsToSave(tables, table) : tables.rows(table));
-            }
+        DataOutputStream out = new DataOutputStream(new BufferedOutputStream(encrypted, BackupCipher.BLOCK_BYTES));
+        out.writeByte((sections.isEmpty() ? FORMAT : FORMAT_WITH_SECTIONS).version());
+        contents.write(out);
+        for (String table : order(tables)) {
+            rows(out, table, RoomBackup.isRoomTable(table) ? RoomBackup.rowsToSave(tables, table) : tables.rows(table));
+        }
+        out.writeUTF("");
+        Map<String, Long> items = new TreeMap<>();
+        for (BackupSection section : sections) {
+            out.writeUTF(section.name());
+            items.put(section.name(), 0L);
+            section.save(savedOwners, entry -> {
+                out.writeBoolean(true);
+                out.writeUTF(entry.owner());
+                out.writeInt(entry.items());
+                ByteFormat.bytes(out, entry.content());
+                items.merge(section.name(), (long) entry.items(), Long::sum);
+            });
+            out.writeBoolean(false);
+        }
+        if (!sections.isEmpty()) {
             out.writeUTF("");
-        });
+        }
+        out.flush();
         encrypted.close();
+        return items;
     }
 
     private static List<String> order(TablesImage tables) {

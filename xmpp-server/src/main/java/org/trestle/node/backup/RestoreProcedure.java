@@ -31,8 +31,10 @@ final class RestoreProcedure {
     private final Cluster cluster;
     private final Membership membership;
     private final NodeFiles own;
+    private final BackupSections sections;
 
-    RestoreProcedure(Cluster cluster, Membership membership, NodeFiles own) {
+    RestoreProcedure(Cluster cluster, Membership membership, NodeFiles own, BackupSections sections) {
+        this.sections = sections;
         this.cluster = cluster;
         this.membership = membership;
         this.own = own;
@@ -114,8 +116,16 @@ final class RestoreProcedure {
                     "this node has data that would be lost: " + tally.describe()
                             + ". Nothing was changed; repeat with --drop-data to discard it");
         }
+        sections.requireKnown(file);
+        if (!sections.withData().isEmpty() && !request.has(DROP_DATA)) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    "this node has archives or other stored data that would be lost. Nothing was changed; repeat with --drop-data to discard it");
+        }
         request.progress("writing the data from the backup");
+        sections.clear();
         RollbackProcedure.apply(cluster, file, false, account -> false, () -> {});
+        sections.restore(file, owner -> true);
     }
 
     private void join(Request request) throws ConsoleException {

@@ -60,8 +60,11 @@ final class RollbackProcedure {
                             + "; a rollback would make these changes: "
                             + summarize.describe() + ". Repeat the command with --force to apply them");
         }
+        snapshots.sections().requireKnown(file);
         String kept = saveCurrentState(request, file);
+        TablesImage before = cluster.tables().image();
         apply(cluster, file, true, guests, this::requireAllMembers);
+        snapshots.sections().rollBack(file, before, cluster.tables().image());
         Await.appliedEverywhere(cluster);
         return new FileResult(
                 List.of(

@@ -15,6 +15,7 @@ import org.trestle.cluster.api.Failures;
 import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.api.StateFullException;
 import org.trestle.node.shell.ConsoleException;
+import org.trestle.store.StoreException;
 import org.trestle.xmpp.feature.calls.space.SpaceException;
 
 /** Blocks a console thread until an asynchronous operation completes, and converts failures to operator messages. */
@@ -117,6 +118,12 @@ public final class Await {
         }
         if (failure instanceof SpaceException space) {
             return new ConsoleException(space.category(), String.valueOf(space.getMessage()), space);
+        }
+        if (failure instanceof StoreException) {
+            return new ConsoleException(
+                    ErrorCategory.BUSY,
+                    failure.getMessage() + " (\"xmpp store status\" shows the store of each node)",
+                    failure);
         }
         if (failure instanceof MembershipException) {
             return new ConsoleException(ErrorCategory.CONFLICT, String.valueOf(failure.getMessage()), failure);

@@ -1,6 +1,7 @@
 package org.trestle.store.replica;
 
 import io.micrometer.core.instrument.MeterRegistry;
+import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -155,6 +156,13 @@ public final class ReplicatedStore implements Store, AutoCloseable {
 
     public StoreLimits limits() {
         return admission.limits();
+    }
+
+    /** Returns the time before which records have expired under these limits, in milliseconds since 1970. */
+    public long retentionStart(StoreLimits limits) {
+        return limits.retentionDays() == 0
+                ? 0
+                : now() - Duration.ofDays(limits.retentionDays()).toMillis();
     }
 
     /** Discards this node's copy and fetches it again. Fails without a change unless another node has a complete one. */

@@ -98,9 +98,7 @@ final class StoreMaintenance {
         }
         Instant now = timers.now();
         StoreLimits limits = admission.limits();
-        long before = limits.retentionDays() == 0
-                ? 0
-                : now.minus(Duration.ofDays(limits.retentionDays())).toEpochMilli();
+        long before = store.retentionStart(limits);
         boolean leads = cluster.status().role() == NodeRole.LEADER;
         return worker.submit(head.history(), 0, copy -> {
                     copy.deleteObsolete(now, now.minus(DELETION_RETENTION));

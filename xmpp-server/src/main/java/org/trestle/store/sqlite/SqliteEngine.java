@@ -251,13 +251,23 @@ public final class SqliteEngine implements AutoCloseable {
         return totals == null ? StoreTotals.NONE : totals;
     }
 
+    /** Returns whether any record is older than {@code before} or in an archive above {@code maxArchiveBytes}. */
+    public boolean hasOverdueRecords(long before, long maxArchiveBytes) throws SQLException {
+        return hasRecordsBefore(before)
+                || !catalog.largerThan(maxArchiveBytes, 1).isEmpty();
+    }
+
+    private boolean hasRecordsBefore(long time) throws SQLException {
+        return database.number("SELECT 1 FROM records WHERE time < ? LIMIT 1", time) == 1;
+    }
+
     /**
      * Returns operations that remove at most about {@code maxRecords} records, which are older than {@code before} or
      * the oldest of archives above {@code maxArchiveBytes}. Small operations keep other work from waiting.
      */
     public List<StoreOperation> overdueDeletions(long before, long maxArchiveBytes, int maxRecords)
             throws SQLException {
-        if (database.number("SELECT 1 FROM records WHERE time < ? LIMIT 1", before) == 1) {
+        if (hasRecordsBefore(before)) {
             Long last = database.first(
                     "SELECT time FROM records WHERE time < ? ORDER BY time LIMIT 1 OFFSET ?",
                     row -> row.getLong(1),

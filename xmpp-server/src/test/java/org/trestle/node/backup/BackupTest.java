@@ -64,9 +64,15 @@ final class BackupTest {
         return row == null ? null : new String(row.value(), StandardCharsets.UTF_8);
     }
 
-    private byte[] backup() throws IOException {
+    private byte[] backup() throws IOException, ConsoleException {
         ByteArrayOutputStream file = new ByteArrayOutputStream();
-        BackupWriter.write(file, BackupCipher.of(PASSPHRASE, new SecureRandom()), CONTENTS, tables.image());
+        BackupWriter.write(
+                file,
+                BackupCipher.of(PASSPHRASE, new SecureRandom()),
+                CONTENTS,
+                tables.image(),
+                List.of(),
+                owner -> true);
         return file.toByteArray();
     }
 

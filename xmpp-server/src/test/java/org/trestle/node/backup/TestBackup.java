@@ -20,9 +20,15 @@ public final class TestBackup {
 
     private final byte[] file;
 
-    public TestBackup(Tables tables) throws IOException {
+    public TestBackup(Tables tables) throws IOException, ConsoleException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        BackupWriter.write(out, BackupCipher.of(PASSPHRASE, new SecureRandom()), CONTENTS, tables.image());
+        BackupWriter.write(
+                out,
+                BackupCipher.of(PASSPHRASE, new SecureRandom()),
+                CONTENTS,
+                tables.image(),
+                List.of(),
+                owner -> true);
         file = out.toByteArray();
     }
 

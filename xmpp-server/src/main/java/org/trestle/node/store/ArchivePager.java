@@ -1,0 +1,54 @@
+package org.trestle.node.store;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Failures;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchivePage;
+import org.trestle.store.ArchiveQuery;
+import org.trestle.store.ArchiveRecord;
+import org.trestle.store.Store;
+import org.trestle.store.StoreException;
+
+/** Reads a whole archive in order, also while records are being deleted from it. Its methods block. */
+final class ArchivePager {
+    private final Store store;
+    private final ArchiveName archive;
+    private @Nullable ArchiveRecord last;
+    private boolean complete;
+
+    ArchivePager(Store store, ArchiveName archive) {
+        this.store = store;
+        this.archive = archive;
+    }
+
+    /** Returns the next records, or none at the end. */
+    List<ArchiveRecord> next() throws ConsoleException {
+        if (complete) {
+            return List.of();
+        }
+        ArchiveRecord previous = last;
+        ArchiveQuery.Builder query = ArchiveQuery.of(archive).max(ArchiveQuery.MAX_RECORDS);
+        ArchivePage page = StoreBackup.await(store.query(
+                        query.pageAfter(previous == null ? null : previous.id()).build())
+                .exceptionallyCompose(failure ->
+                        // The previous record has been deleted, so its time is all that is left of the position.
+                        // Records
+                        // with that time may be read twice, which is harmless because importing an ID again replaces
+                        // it.
+                        previous != null
+                                        && Failures.cause(failure) instanceof StoreException known
+                                        && known.reason() == StoreException.Reason.NOT_FOUND
+                                ? store.query(query.pageAfter(null)
+                                        .start(previous.time())
+                                        .build())
+                                : CompletableFuture.failedFuture(failure)));
+        complete = page.complete();
+        if (!page.records().isEmpty()) {
+            last = page.records().get(page.records().size() - 1);
+        }
+        return page.records();
+    }
+}

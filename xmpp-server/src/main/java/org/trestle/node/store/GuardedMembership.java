@@ -1,0 +1,110 @@
+package org.trestle.node.store;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Membership;
+import org.trestle.cluster.api.MembershipException;
+import org.trestle.cluster.api.NodeAddress;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.store.replica.ReplicatedStore;
+
+/** Keeps a member in the cluster while the others still need its copy of the store. */
+public final class GuardedMembership implements Membership {
+    private final Membership membership;
+    private final Cluster cluster;
+    private final ReplicatedStore store;
+
+    public GuardedMembership(Membership membership, Cluster cluster, ReplicatedStore store) {
+        this.membership = membership;
+        this.cluster = cluster;
+        this.store = store;
+    }
+
+    @Override
+    public CompletionStage<Void> evacuate(
+            boolean force, Supplier<CompletionStage<Void>> stopServing, Consumer<String> progress) {
+        return check(cluster.self(), force, progress)
+                .thenCompose(allowed -> membership.evacuate(force, stopServing, progress));
+    }
+
+    @Override
+    public CompletionStage<Void> remove(NodeId node, boolean force, Consumer<String> progress) {
+        return check(node, force, progress).thenCompose(allowed -> membership.remove(node, force, progress));
+    }
+
+    /**
+     * Fails if the members that remain are catching up and too few of them have a complete copy. Force overrides this,
+     * except when the leaving member has the only complete copy, because waiting then avoids the loss.
+     */
+    CompletionStage<Void> check(NodeId leaving, boolean force, Consumer<String> progress) {
+        if (store.head() == null) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return MemberStore.survey(cluster, store).thenAccept(members -> {
+            List<MemberStore> remaining = members.stream()
+                    .filter(member -> !member.id().equals(leaving))
+                    .toList();
+            long complete = remaining.stream().filter(MemberStore::isComplete).count();
+            String incomplete = remaining.stream()
+                    .filter(member -> member.health() != null && !member.isComplete())
+                    .map(MemberStore::name)
+                    .collect(Collectors.joining(", "));
+            boolean leavingIsComplete =
+                    members.stream().anyMatch(member -> member.id().equals(leaving) && member.isComplete());
+            if (!cluster.serving() && leaving.equals(cluster.self()) && !leavingIsComplete) {
+                progress.accept("WARNING: this node's copy of the archives is incomplete (\"xmpp store status\")");
+            }
+            if (incomplete.isEmpty()
+                    || complete > remaining.size() / 2
+                    || remaining.size() == members.size()
+                    || !cluster.serving()) {
+                return;
+            }
+            String risk = complete + " of the " + remaining.size()
+                    + " remaining members would have a complete copy of the archives, because the store is incomplete on "
+                    + incomplete;
+            boolean onlyCopy = complete == 0 && leavingIsComplete;
+            if (!force || onlyCopy) {
+                throw new MembershipException(risk + ". Wait until \"xmpp store status\" shows them as complete"
+                        + (onlyCopy ? "" : ", or repeat the command with --force"));
+            }
+            progress.accept("WARNING: " + risk);
+        });
+    }
+
+    @Override
+    public CompletionStage<Void> initialize(Consumer<String> progress) {
+        return membership.initialize(progress);
+    }
+
+    @Override
+    public CompletionStage<Invitation> invite(Duration validity) {
+        return membership.invite(validity);
+    }
+
+    @Override
+    public CompletionStage<Void> join(NodeAddress member, String token, boolean dropData, Consumer<String> progress) {
+        return membership.join(member, token, dropData, progress);
+    }
+
+    @Override
+    public CompletionStage<Void> form(List<NodeAddress> nodes, Consumer<String> progress) {
+        return membership.form(nodes, progress);
+    }
+
+    @Override
+    public List<RemovedNode> removedNodes() {
+        return membership.removedNodes();
+    }
+
+    @Override
+    public CompletionStage<Void> trust(String bundle) {
+        return membership.trust(bundle);
+    }
+}

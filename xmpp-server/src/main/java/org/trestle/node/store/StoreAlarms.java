@@ -1,0 +1,81 @@
+package org.trestle.node.store;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.trestle.node.diagnostics.alarms.Alarm;
+import org.trestle.node.diagnostics.alarms.AlarmTracker;
+import org.trestle.store.replica.ReplicatedStore;
+import org.trestle.store.replica.StoreHealth;
+import org.trestle.store.replica.StoreLimits;
+
+/** Raises alarms when this node's copy of the store has failed, cannot be completed, or is running out of room. */
+public final class StoreAlarms implements AlarmTracker.Source {
+    /** The alarm for the total limit is raised at this share of it, before anything is refused. */
+    private static final double WARNING_SHARE = 0.9;
+
+    private final String node;
+    private final ReplicatedStore store;
+
+    /** @param node the name of this node */
+    public StoreAlarms(String node, ReplicatedStore store) {
+        this.node = node;
+        this.store = store;
+    }
+
+    @Override
+    public List<Alarm> now() {
+        return of(node, store.health(), store.limits(), store.isStalled());
+    }
+
+    /** @param stalled whether no reachable node can supply what the copy lacks */
+    static List<Alarm> of(String node, StoreHealth health, StoreLimits limits, boolean stalled) {
+        List<Alarm> alarms = new ArrayList<>();
+        String lastResort =
+                "If no complete copy is left, restore a backup, or keep the remaining records with \"xmpp store rebuild --accept-loss\" on "
+                        + node;
+        if (health.state() == StoreHealth.State.FAILED) {
+            alarms.add(alarm(
+                    Alarm.STORE_FAILED,
+                    node,
+                    "the store cannot be written (" + health.problem() + "); the Raft log keeps the data meanwhile",
+                    "free disk space or repair the data directory; the node retries every second"));
+        } else if (health.state() == StoreHealth.State.DAMAGED) {
+            alarms.add(alarm(
+                    Alarm.STORE_FAILED,
+                    node,
+                    "the store's file is damaged (" + health.problem() + ")",
+                    "check the disk. The node rebuilds its store once another member with a complete copy is up. "
+                            + lastResort));
+        } else if (health.state() == StoreHealth.State.CATCHING_UP && stalled) {
+            alarms.add(alarm(
+                    Alarm.STORE_INCOMPLETE,
+                    node,
+                    "the store lacks records that no reachable member has, so archives and profiles cannot be read",
+                    "start the members that are down. " + lastResort));
+        }
+        String consequence =
+                "; new messages and profile changes are refused when a majority of the members has no room";
+        if (health.freeBytes() < 2 * limits.reserveBytes()) {
+            alarms.add(alarm(
+                    Alarm.STORE_FULL,
+                    node,
+                    "the store's disk has " + StoreSizes.format(health.freeBytes())
+                            + " free, and the store stops growing at " + StoreSizes.format(limits.reserveBytes())
+                            + consequence,
+                    "enlarge the disk, or shorten the retention with \"xmpp store limits --retention DAYS\""));
+        } else if (limits.totalBytes() > 0 && health.usedBytes() >= WARNING_SHARE * limits.totalBytes()) {
+            alarms.add(
+                    alarm(
+                            Alarm.STORE_FULL,
+                            node,
+                            "the store uses " + StoreSizes.format(health.usedBytes()) + " of its limit of "
+                                    + StoreSizes.format(limits.totalBytes()) + consequence,
+                            "raise the limit with \"xmpp store limits --total SIZE\", or shorten the retention with \"xmpp store limits --retention DAYS\""));
+        }
+        return alarms;
+    }
+
+    private static Alarm alarm(String type, String node, String description, String remedy) {
+        return new Alarm(type, node, "error", node + ": " + description, remedy);
+    }
+}
