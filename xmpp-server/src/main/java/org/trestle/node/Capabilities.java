@@ -53,6 +53,7 @@ import org.trestle.node.spaces.BridgeSetupCommands;
 import org.trestle.node.spaces.LiveCallCommands;
 import org.trestle.node.spaces.SpaceCommands;
 import org.trestle.node.ssh.SshCommands;
+import org.trestle.node.store.StoreCommands;
 import org.trestle.node.syslog.SyslogCommands;
 import org.trestle.node.turn.RelayRefusalCollector;
 import org.trestle.node.turn.TurnCapability;
@@ -96,6 +97,7 @@ final class Capabilities {
             BridgeSetupCommands.Parts spaces,
             SshCommands.Dependencies ssh,
             BackupCommands.Dependencies backup,
+            StoreCommands store,
             NodeDrain drain,
             SupportCommands.Dependencies support,
             EdgeCapability edges,
@@ -158,6 +160,7 @@ final class Capabilities {
                 new DnsCommands(dependencies.dns()),
                 new ProbeCommands(dependencies.callBridges(), dependencies.probe(), dependencies.portProbe()),
                 new BackupCommands(dependencies.backup()),
+                dependencies.store(),
                 new DrainCommands(dependencies.drain()),
                 dependencies.edges(),
                 dependencies.syslog(),
@@ -213,6 +216,7 @@ final class Capabilities {
         all.addAll(DnsCommands.definitions());
         all.addAll(ProbeCommands.definitions());
         all.addAll(BackupCommands.definitions());
+        all.addAll(StoreCommands.definitions());
         all.addAll(DrainCommands.definitions());
         all.addAll(EdgeCommands.definitions());
         all.addAll(SyslogCommands.definitions());

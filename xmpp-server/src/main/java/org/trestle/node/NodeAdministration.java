@@ -38,6 +38,9 @@ import org.trestle.node.spaces.SpaceServices;
 import org.trestle.node.ssh.SshCommands;
 import org.trestle.node.ssh.SshPortState;
 import org.trestle.node.ssh.SshService;
+import org.trestle.node.store.GuardedMembership;
+import org.trestle.node.store.StoreBackup;
+import org.trestle.node.store.StoreCommands;
 import org.trestle.node.syslog.SyslogCommands;
 import org.trestle.node.turn.RelayRefusalCollector;
 import org.trestle.node.web.WebCapability;
@@ -130,7 +133,7 @@ final class NodeAdministration {
     private List<Capability> withCommands(SshAccess sshAccess, SshPortState sshEndpoint) {
         return Capabilities.of(new Capabilities.Dependencies(
                 cluster,
-                cluster,
+                new GuardedMembership(cluster, cluster, runtime.store),
                 settings,
                 access.accounts,
                 access.operators,
@@ -153,6 +156,7 @@ final class NodeAdministration {
                 new BridgeSetupCommands.Parts(spaces, access.callBridges, config.data(), bridgeConfigWriter()),
                 new SshCommands.Dependencies(cluster, access.operators, sshAccess, sshEndpoint),
                 backup(),
+                new StoreCommands(cluster, runtime.store),
                 new NodeDrain(new NodeDrain.Dependencies(
                         cluster,
                         services.xmpp,
@@ -192,6 +196,7 @@ final class NodeAdministration {
                 services.changes::current,
                 services.queryExecutor,
                 timers::now);
+        snapshots.add(new StoreBackup(runtime.store));
         return new BackupCommands.Dependencies(
                 cluster,
                 cluster,

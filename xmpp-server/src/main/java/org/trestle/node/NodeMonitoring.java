@@ -36,6 +36,7 @@ import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.sessions.ResolvedRefusalTracker;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.spaces.SpaceAlarms;
+import org.trestle.node.store.StoreAlarms;
 import org.trestle.node.syslog.Syslog;
 import org.trestle.xmpp.policy.DrainingNodes;
 
@@ -91,6 +92,7 @@ final class NodeMonitoring {
                         new ClockAlarms(clocks, timers::nanos),
                         new HostAlarms(config.node().name(), () -> HostResources.now(config.data())),
                         new ServiceAlarms(config.node().name(), services.xmpp::enabled, services.turn::startFailure),
+                        new StoreAlarms(config.node().name(), runtime.store),
                         new DrainAlarms(cluster),
                         new SpaceAlarms(cluster, timers::now, runtime.random, runtime.metrics),
                         new EdgeAlarms(config.node().name(), services.edges.links::states),

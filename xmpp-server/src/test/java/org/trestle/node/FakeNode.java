@@ -365,6 +365,7 @@ final class FakeNode extends FakeMembership implements XmppControl {
                         turn,
                         changes,
                         account -> accounts.status(account).expiry() != null),
+                FakeStore.commands(cluster(), clusterOf(second)),
                 new NodeDrain(new NodeDrain.Dependencies(cluster(), this, turn, 5223, 0, new FrozenTimers())),
                 support,
                 FakeEdges.capability(

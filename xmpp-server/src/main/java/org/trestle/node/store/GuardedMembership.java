@@ -3,6 +3,7 @@ package org.trestle.node.store;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
@@ -71,8 +72,9 @@ public final class GuardedMembership implements Membership {
                     + incomplete;
             boolean onlyCopy = complete == 0 && leavingIsComplete;
             if (!force || onlyCopy) {
-                throw new MembershipException(risk + ". Wait until \"xmpp store status\" shows them as complete"
-                        + (onlyCopy ? "" : ", or repeat the command with --force"));
+                throw new CompletionException(
+                        new MembershipException(risk + ". Wait until \"xmpp store status\" shows them as complete"
+                                + (onlyCopy ? "" : ", or repeat the command with --force")));
             }
             progress.accept("WARNING: " + risk);
         });

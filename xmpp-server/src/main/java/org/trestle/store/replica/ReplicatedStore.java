@@ -141,7 +141,7 @@ public final class ReplicatedStore implements Store, AutoCloseable {
 
     /** Asks a member for the condition of its copy. Fails if the member is unreachable or has no store. */
     public CompletionStage<StoreHealth> health(NodeId member) {
-        return member.equals(cluster.self()) ? CompletableFuture.completedFuture(health()) : rpc.health(member);
+        return member.equals(cluster.self()) ? CompletableFuture.completedFuture(health()) : rpc.health(member, head());
     }
 
     /** Returns whether this node's copy is incomplete or damaged, and no reachable node can supply what it lacks. */

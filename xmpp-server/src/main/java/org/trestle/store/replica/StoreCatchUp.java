@@ -112,7 +112,7 @@ final class StoreCatchUp {
         CompletionStage<Boolean> found = CompletableFuture.completedFuture(false);
         for (NodeId peer : rpc.peers()) {
             found = found.thenCombine(
-                    rpc.health(peer).handle((health, failure) -> failure == null && health.isComplete()),
+                    rpc.health(peer, head).handle((health, failure) -> failure == null && health.isComplete()),
                     Boolean::logicalOr);
         }
         return found.thenCompose(complete -> complete

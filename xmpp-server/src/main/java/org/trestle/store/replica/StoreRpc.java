@@ -9,6 +9,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.Failures;
@@ -71,10 +72,32 @@ final class StoreRpc {
                     return copy -> copy.engine().scan(after, through, COPY_BATCH_BYTES);
                 },
                 StoreRpc::writeBatch);
-        cluster.rpc().register(HEALTH, request -> {
-            StoreEncoder out = new StoreEncoder(64);
-            worker.health().write(out);
-            return CompletableFuture.completedFuture(out.toBytes());
+        cluster.rpc()
+                .register(
+                        HEALTH,
+                        request -> healthAt(new StoreDecoder(request)).thenApply(health -> {
+                            StoreEncoder out = new StoreEncoder(64);
+                            health.write(out);
+                            return out.toBytes();
+                        }));
+    }
+
+    /** A copy counts as complete for another node only if it has reached that node's head. */
+    private CompletionStage<StoreHealth> healthAt(StoreDecoder request) {
+        if (!request.flag()) {
+            return CompletableFuture.completedFuture(worker.health());
+        }
+        return worker.submit(request.number(), request.number(), copy -> true).handle((reached, failure) -> {
+            StoreHealth health = worker.health();
+            return failure == null || !health.isComplete()
+                    ? health
+                    : new StoreHealth(
+                            StoreHealth.State.CATCHING_UP,
+                            health.writable(),
+                            0,
+                            health.usedBytes(),
+                            health.freeBytes(),
+                            null);
         });
     }
 
@@ -126,9 +149,13 @@ final class StoreRpc {
                 StoreRpc::readBatch);
     }
 
-    CompletionStage<StoreHealth> health(NodeId node) {
+    CompletionStage<StoreHealth> health(NodeId node, @Nullable RecordHead head) {
+        StoreEncoder request = new StoreEncoder(32).flag(head != null);
+        if (head != null) {
+            request.number(head.history()).number(head.sequence());
+        }
         return cluster.rpc()
-                .call(node, HEALTH, new byte[0])
+                .call(node, HEALTH, request.toBytes())
                 .thenApply(reply -> StoreHealth.read(new StoreDecoder(reply)));
     }
 

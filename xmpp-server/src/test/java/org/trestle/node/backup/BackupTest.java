@@ -92,7 +92,7 @@ final class BackupTest {
     }
 
     @Test
-    void readsFirstReleaseFormat() throws IOException {
+    void readsFirstReleaseFormat() throws Exception {
         put("users", "alice@x", "key");
         put("callbridges", "cb1", "secret");
         if (System.getProperty("trestle.golden", "").equals("write")) {

@@ -57,6 +57,15 @@ public record Alarm(String type, String about, String reason, String description
     /** The disk that holds a node's data directory is full or nearly full. */
     public static final String DISK_FULL = "diskFull";
 
+    /** A node cannot write its copy of the store, or the file is damaged. Other nodes answer its reads. */
+    public static final String STORE_FAILED = "storeFailed";
+
+    /** A node's copy of the store lacks records that no reachable member has. */
+    public static final String STORE_INCOMPLETE = "storeIncomplete";
+
+    /** A node's store is near its total limit or its disk reserve. New data is refused when a majority has reached one. */
+    public static final String STORE_FULL = "storeFull";
+
     /** A node is close to its file descriptor limit and will soon be unable to accept connections. */
     public static final String DESCRIPTORS_USED = "fileDescriptorsUsed";
 

@@ -41,6 +41,9 @@ public final class AlarmCommands implements Capability {
             Alarm.SPACES_UNAVAILABLE,
             Alarm.CERTIFICATE_REFUSED,
             Alarm.DISK_FULL,
+            Alarm.STORE_FAILED,
+            Alarm.STORE_INCOMPLETE,
+            Alarm.STORE_FULL,
             Alarm.DESCRIPTORS_USED,
             Alarm.CLOCK_OFF,
             Alarm.XMPP_DISABLED,
@@ -106,8 +109,14 @@ public final class AlarmCommands implements Capability {
                     Alarm.CERTIFICATE_NOT_RENEWED,
                     Alarm.CERTIFICATE_REFUSED -> new Finding(Layer.CERTIFICATE, Set.of(), text, alarm.remedy());
             case Alarm.XMPP_DISABLED, Alarm.RELAY_STOPPED -> new Finding(Layer.SERVICE, Set.of(), text, alarm.remedy());
-            case Alarm.DISK_FULL, Alarm.DESCRIPTORS_USED, Alarm.CLOCK_OFF, Alarm.BUDGET_EXHAUSTED, Alarm.TASK_FAILING ->
-                new Finding(Layer.MACHINE, Set.of(), text, alarm.remedy());
+            case Alarm.DISK_FULL,
+                    Alarm.STORE_FAILED,
+                    Alarm.STORE_INCOMPLETE,
+                    Alarm.STORE_FULL,
+                    Alarm.DESCRIPTORS_USED,
+                    Alarm.CLOCK_OFF,
+                    Alarm.BUDGET_EXHAUSTED,
+                    Alarm.TASK_FAILING -> new Finding(Layer.MACHINE, Set.of(), text, alarm.remedy());
             default -> new Finding(Layer.LOGIN, Set.of(), text, alarm.remedy());
         };
     }
