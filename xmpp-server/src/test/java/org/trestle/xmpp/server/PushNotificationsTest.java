@@ -45,6 +45,20 @@ final class PushNotificationsTest extends PushFixture {
     }
 
     @Test
+    void aDeviceWithoutASessionIsNotifiedOfAStoredMessage() throws Exception {
+        cluster.node(0)
+                .accounts
+                .add(ALICE, "password", false)
+                .toCompletableFuture()
+                .get();
+        alice.closeStream();
+        cluster.settleAll();
+        bob.chat(Jid.of(ALICE), "stored");
+        expectPush();
+        expectNoPush();
+    }
+
+    @Test
     void aConnectedDeviceIsNotNotified() throws Exception {
         alice.available(0);
         enabled(alice);

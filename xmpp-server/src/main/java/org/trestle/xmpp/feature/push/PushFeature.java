@@ -42,6 +42,7 @@ public final class PushFeature implements Feature {
         context.iq(Iq.Type.SET, "disable", NAMESPACE, Scope.ACCOUNT, requests::disable);
         context.iqResponses(PushPublisher.ID_PREFIX, publisher::answered);
         context.wakeup(triggers);
+        context.storedMessages().listen((account, message, offline) -> triggers.stored(account, message));
         context.route().filter((stanza, source) -> {
             if (stanza instanceof Message message
                     && "pubsub".equals(message.content().firstName())) {

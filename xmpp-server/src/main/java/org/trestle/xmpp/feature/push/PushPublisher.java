@@ -2,9 +2,9 @@ package org.trestle.xmpp.feature.push;
 
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.form.DataForm;
@@ -39,8 +39,8 @@ final class PushPublisher {
 
     private final AtomicLong numbers = new AtomicLong();
 
-    /** Forgets its oldest entry when it is full. Guarded by this object's lock. */
-    private final Map<String, Integer> rejections = new LinkedHashMap<>();
+    /** The consecutive rejections of each registration. The counts start again if there are too many. */
+    private final Map<String, Integer> rejections = new ConcurrentHashMap<>();
 
     PushPublisher(FeatureContext context, PushRegistrationStore store) {
         this.context = context;
@@ -126,21 +126,18 @@ final class PushPublisher {
         }
     }
 
-    private synchronized boolean reachesRejectionLimit(String fingerprint, Iq response) {
+    private boolean reachesRejectionLimit(String fingerprint, Iq response) {
         if (!response.isError()) {
             rejections.remove(fingerprint);
         }
         if (!isRejection(response)) {
             return false;
         }
-        if (rejections.merge(fingerprint, 1, Integer::sum) >= MAX_REJECTIONS) {
-            rejections.remove(fingerprint);
-            return true;
+        if (rejections.size() >= MAX_TRACKED) {
+            rejections.clear();
         }
-        if (rejections.size() > MAX_TRACKED) {
-            rejections.remove(rejections.keySet().iterator().next());
-        }
-        return false;
+        return rejections.merge(fingerprint, 1, Integer::sum) >= MAX_REJECTIONS
+                && rejections.remove(fingerprint) != null;
     }
 
     /** A temporary error, or a service that cannot be reached, says nothing about the registration. */
