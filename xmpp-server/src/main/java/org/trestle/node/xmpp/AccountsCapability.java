@@ -50,6 +50,7 @@ public final class AccountsCapability implements Capability {
         verbs.addAll(new RoomAdminCommands(cluster).verbs());
         verbs.addAll(new ServiceCommands(cluster, settings).verbs());
         verbs.addAll(new PushCommands(cluster, settings).verbs());
+        verbs.addAll(new ArchiveSwitchCommands(cluster, settings).verbs());
         return verbs;
     }
 
@@ -66,6 +67,7 @@ public final class AccountsCapability implements Capability {
         definitions.addAll(RoomAdminCommands.definitions());
         definitions.addAll(ServiceCommands.definitions());
         definitions.addAll(PushCommands.definitions());
+        definitions.addAll(ArchiveSwitchCommands.definitions());
         return definitions;
     }
 }

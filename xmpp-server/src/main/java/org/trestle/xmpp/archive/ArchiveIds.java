@@ -31,6 +31,11 @@ public final class ArchiveIds {
         return Base64.getUrlEncoder().encodeToString(id.array());
     }
 
+    /** Returns whether an ID has the form of those that {@link #generate} returns. */
+    public static boolean isGenerated(String id) {
+        return id.length() == (TIME_BYTES + RANDOM_BYTES) / 3 * 4;
+    }
+
     /** Returns the message with its ID in the archive of {@code owner}. */
     public static Message stamped(Message message, BareJid owner, String id) {
         byte[] before = message.payload();

@@ -6,9 +6,14 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchivePage;
 import org.trestle.store.ArchiveQuery;
+import org.trestle.store.ArchiveRecord;
+import org.trestle.store.Store;
 import org.trestle.xmpp.form.DataForm;
 import org.trestle.xmpp.form.Field;
 import org.trestle.xmpp.jid.Jid;
@@ -22,8 +27,9 @@ import org.trestle.xmpp.xml.Element;
  *
  * @param queryId the ID that every result repeats
  * @param flipped whether the results of the page are sent newest first
+ * @param index the number of matching messages that precede the page, if the client pages by index; otherwise 0
  */
-public record ArchiveRequest(ArchiveQuery query, @Nullable String queryId, boolean flipped) {
+public record ArchiveRequest(ArchiveQuery query, @Nullable String queryId, boolean flipped, int index) {
     public static final String NAMESPACE = "urn:xmpp:mam:2";
 
     /** The service discovery features of an archive. */
@@ -34,6 +40,9 @@ public record ArchiveRequest(ArchiveQuery query, @Nullable String queryId, boole
 
     /** A page is written at once, so it must fit into the session's queue of unacknowledged stanzas. */
     public static final int MAX_PAGE_MESSAGES = 250;
+
+    /** Paging by index reads the messages that it skips. */
+    private static final int MAX_INDEX = 10_000;
 
     /** The query ID is limited because every result repeats it. */
     private static final int MAX_QUERY_ID_CHARS = 1024;
@@ -56,10 +65,43 @@ public record ArchiveRequest(ArchiveQuery query, @Nullable String queryId, boole
             readFilters(form, query);
         }
         Element set = request.child("set", ResultSetPage.NAMESPACE);
-        if (set != null) {
-            readPage(set, query);
+        int index = set == null ? 0 : readPage(set, query);
+        return new ArchiveRequest(query.build(), queryId, request.child("flip-page", NAMESPACE) != null, index);
+    }
+
+    /** Reads the requested page. */
+    public CompletionStage<ArchivePage> read(Store store) {
+        return skip(store, query, index);
+    }
+
+    private static CompletionStage<ArchivePage> skip(Store store, ArchiveQuery query, int records) {
+        if (records == 0) {
+            return store.query(query);
         }
-        return new ArchiveRequest(query.build(), queryId, request.child("flip-page", NAMESPACE) != null);
+        return store.query(builderOf(query).max(records).build()).thenCompose(skipped -> {
+            List<ArchiveRecord> read = skipped.records();
+            if (skipped.complete()) {
+                return CompletableFuture.completedFuture(new ArchivePage(List.of(), true, skipped.total()));
+            }
+            String last = read.get(read.size() - 1).id();
+            return skip(store, builderOf(query).pageAfter(last).build(), records - read.size());
+        });
+    }
+
+    /** Returns a builder that starts with the values of a query. */
+    public static ArchiveQuery.Builder builderOf(ArchiveQuery query) {
+        return ArchiveQuery.of(query.archive())
+                .peer(query.peer())
+                .start(query.start())
+                .end(query.end())
+                .afterId(query.afterId())
+                .beforeId(query.beforeId())
+                .ids(query.ids())
+                .pageAfter(query.pageAfter())
+                .pageBefore(query.pageBefore())
+                .fromEnd(query.fromEnd())
+                .max(query.max())
+                .counted(query.counted());
     }
 
     private static void readFilters(Element x, ArchiveQuery.Builder query) throws StanzaErrorException {
@@ -122,11 +164,14 @@ public record ArchiveRequest(ArchiveQuery query, @Nullable String queryId, boole
         }
     }
 
-    private static void readPage(Element set, ArchiveQuery.Builder query) throws StanzaErrorException {
-        String index = text(set, "index");
-        if (index != null && number("index", index) != 0) {
+    /** Returns the index of the page, which counts only if the request has neither {@code after} nor {@code before}. */
+    private static int readPage(Element set, ArchiveQuery.Builder query) throws StanzaErrorException {
+        String indexText = text(set, "index");
+        long index = indexText == null ? 0 : number("index", indexText);
+        if (index > MAX_INDEX) {
             throw new StanzaErrorException(
-                    Condition.FEATURE_NOT_IMPLEMENTED, "the archive cannot be paged by index; use after or before");
+                    Condition.POLICY_VIOLATION,
+                    "the index may be at most " + MAX_INDEX + "; page with after or before");
         }
         String max = text(set, "max");
         if (max != null) {
@@ -138,6 +183,7 @@ public record ArchiveRequest(ArchiveQuery query, @Nullable String queryId, boole
         query.pageAfter(after == null || after.isEmpty() ? null : after)
                 .pageBefore(before == null || before.isEmpty() ? null : before)
                 .fromEnd(before != null);
+        return after == null && before == null ? (int) index : 0;
     }
 
     private static @Nullable String text(Element set, String name) {

@@ -53,7 +53,7 @@ public final class ArchiveResults {
         if (request.flipped()) {
             Collections.reverse(stanzas);
         }
-        stanzas.add(iq.result(fin(request.query(), page)));
+        stanzas.add(iq.result(fin(request, page)));
         return stanzas;
     }
 
@@ -72,12 +72,12 @@ public final class ArchiveResults {
         return new Message(Message.Type.NORMAL, to, archive, null, null, Payload.of(ByteBufUtil.getBytes(out)));
     }
 
-    private static Element fin(ArchiveQuery query, ArchivePage page) {
+    private static Element fin(ArchiveRequest request, ArchivePage page) {
         List<ArchiveRecord> records = page.records();
         Element.Builder set = Element.of("set", ResultSetPage.NAMESPACE);
         if (!records.isEmpty()) {
             set.child(Element.of("first", ResultSetPage.NAMESPACE)
-                    .attribute("index", firstIndex(query, page))
+                    .attribute("index", firstIndex(request, page))
                     .text(records.get(0).id())
                     .build());
             set.child("last", records.get(records.size() - 1).id());
@@ -92,9 +92,10 @@ public final class ArchiveResults {
     }
 
     /** Returns the position of the page's first record in the result set, or null if only counting could tell. */
-    private static @Nullable String firstIndex(ArchiveQuery query, ArchivePage page) {
+    private static @Nullable String firstIndex(ArchiveRequest request, ArchivePage page) {
+        ArchiveQuery query = request.query();
         if (query.pageAfter() == null && (!query.fromEnd() || page.complete())) {
-            return "0";
+            return Integer.toString(request.index());
         }
         boolean isLast = query.pageBefore() == null && (query.fromEnd() || page.complete());
         return isLast && page.total() != ArchivePage.NOT_COUNTED

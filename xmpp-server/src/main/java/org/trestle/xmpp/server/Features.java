@@ -27,6 +27,7 @@ import org.trestle.xmpp.feature.jitsi.permissions.PermissionsService;
 import org.trestle.xmpp.feature.jitsi.polls.PollService;
 import org.trestle.xmpp.feature.jitsi.speakerstats.SpeakerStatsService;
 import org.trestle.xmpp.feature.last.LastFeature;
+import org.trestle.xmpp.feature.mam.AccountArchiveFeature;
 import org.trestle.xmpp.feature.muc.MucFeature;
 import org.trestle.xmpp.feature.muc.archive.ArchiveFeature;
 import org.trestle.xmpp.feature.muc.invitation.InvitationFeature;
@@ -61,6 +62,7 @@ public final class Features {
                 new BlockingFeature(),
                 new StanzaIdFeature(),
                 new OfflineFeature(),
+                new AccountArchiveFeature(),
                 new CsiFeature(),
                 new Bind2Feature(),
                 new PushFeature(),

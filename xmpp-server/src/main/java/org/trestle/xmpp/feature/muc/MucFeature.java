@@ -19,6 +19,7 @@ import org.trestle.xmpp.feature.muc.commit.RoomBacklog;
 import org.trestle.xmpp.feature.muc.commit.RoomCommitter;
 import org.trestle.xmpp.feature.muc.delivery.RoomBatcher;
 import org.trestle.xmpp.feature.muc.delivery.RoomBroadcaster;
+import org.trestle.xmpp.feature.muc.maintenance.RoomArchiveCleaner;
 import org.trestle.xmpp.feature.muc.maintenance.RoomCleanup;
 import org.trestle.xmpp.feature.muc.maintenance.RoomMemoryReclaimer;
 import org.trestle.xmpp.feature.muc.maintenance.StaleOccupantCleaner;
@@ -28,6 +29,7 @@ import org.trestle.xmpp.feature.muc.protocol.RoomPresenceHandler;
 import org.trestle.xmpp.feature.muc.protocol.RoomStanzaDispatcher;
 import org.trestle.xmpp.feature.muc.store.RaftRoomLog;
 import org.trestle.xmpp.feature.muc.store.ReservedNicknames;
+import org.trestle.xmpp.feature.muc.store.RoomArchive;
 import org.trestle.xmpp.feature.muc.store.RoomCostModel;
 import org.trestle.xmpp.feature.muc.store.RoomLedger;
 import org.trestle.xmpp.feature.muc.store.RoomLimits;
@@ -77,6 +79,7 @@ public final class MucFeature implements Feature {
         RoomLedger ledger = new RoomLedger(cluster.tables(), store, costModel);
         RoomQuota quota = new RoomQuota(cluster, store, costModel, ledger, featureServices.registry());
         store.limits(new RoomLimits(cluster.tables(), store, quota));
+        store.archive(new RoomArchive(featureServices, store));
         RoomLog log = new RaftRoomLog(cluster.tables(), store);
         RoomWriter writer = new RoomWriter(log, quota);
         RoomCleanup cleanup = new RoomCleanup(featureServices, store, ledger, writer);
@@ -125,6 +128,7 @@ public final class MucFeature implements Feature {
                     cleanup.onEvents(live, events);
                 },
                 broadcaster::settled));
+        context.untilClosed(new RoomArchiveCleaner(featureServices, store).start());
         context.untilClosed(ledger.follow());
         context.untilClosed(quota.follow());
         context.untilClosed(cleanup::close);

@@ -1,12 +1,11 @@
 package org.trestle.xmpp.feature.muc.archive;
 
-import io.netty.buffer.ByteBuf;
-import io.netty.buffer.ByteBufUtil;
-import io.netty.buffer.Unpooled;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
+import java.util.concurrent.CompletableFuture;
+import org.trestle.xmpp.archive.ArchiveRequest;
+import org.trestle.xmpp.archive.ArchiveResults;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureInfo;
@@ -17,20 +16,17 @@ import org.trestle.xmpp.feature.muc.protocol.RoomExtension;
 import org.trestle.xmpp.feature.muc.protocol.RoomQuery;
 import org.trestle.xmpp.rsm.ResultSetPage;
 import org.trestle.xmpp.stanza.Iq;
-import org.trestle.xmpp.stanza.Message;
-import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.stanza.StanzaErrorException;
 import org.trestle.xmpp.xml.Element;
-import org.trestle.xmpp.xml.XmlBytes;
 
 /**
- * Message Archive Management (XEP-0313) on top of the discussion history of rooms. Accounts have no archives, and
- * subject changes are not archived. Message IDs are log indexes, so they can be guessed.
+ * Message Archive Management (XEP-0313) for rooms. A room that is archived in the store is read through
+ * {@link StoredRoomArchive}. In any other room, such as a meeting, the discussion history serves as the archive.
  */
 public final class ArchiveFeature implements Feature, RoomExtension {
-    static final String NAMESPACE = "urn:xmpp:mam:2";
+    static final String NAMESPACE = ArchiveRequest.NAMESPACE;
 
     /** A page is written at once, so it must fit into the session's buffer of unacknowledged stanzas. */
     private static final int MAX_PAGE_BYTES = 512 << 10;
@@ -47,7 +43,7 @@ public final class ArchiveFeature implements Feature, RoomExtension {
 
     @Override
     public FeatureInfo info() {
-        return new FeatureInfo("XEP-0313", "Message Archive Management", "1.1.3", FeatureInfo.State.PARTIAL, "0.1");
+        return new FeatureInfo("XEP-0313", "Message Archive Management", "1.1.3");
     }
 
     @Override
@@ -62,7 +58,7 @@ public final class ArchiveFeature implements Feature, RoomExtension {
 
     @Override
     public List<String> features() {
-        return List.of(NAMESPACE, NAMESPACE + "#extended", ResultSetPage.NAMESPACE);
+        return ArchiveRequest.FEATURES;
     }
 
     @Override
@@ -76,12 +72,15 @@ public final class ArchiveFeature implements Feature, RoomExtension {
         RoomException.when(
                 query.request().attribute("node") != null, Condition.ITEM_NOT_FOUND, "the room archive has no nodes");
         if (iq.type() == Iq.Type.SET) {
-            query.read(() -> results(query));
+            query.readStore(() -> query.isArchived()
+                    ? new StoredRoomArchive(query).results()
+                    : CompletableFuture.completedFuture(results(query)));
         } else if (query.request().is("metadata", NAMESPACE)) {
-            query.read(() -> List.of(iq.result(metadata(query.history()))));
+            query.readStore(() -> query.isArchived()
+                    ? new StoredRoomArchive(query).metadata()
+                    : CompletableFuture.completedFuture(List.of(iq.result(metadata(query.history())))));
         } else {
-            query.read(() -> List.of(iq.result(
-                    Element.of("query", NAMESPACE).child(ArchiveFilter.form()).build())));
+            query.read(() -> List.of(iq.result(ArchiveRequest.form())));
         }
     }
 
@@ -104,8 +103,13 @@ public final class ArchiveFeature implements Feature, RoomExtension {
         }
         List<Stanza> answers = new ArrayList<>();
         for (ArchivedMessage each : page.items()) {
-            answers.add(new Message(
-                    Message.Type.NORMAL, query.requester(), query.room(), null, null, result(each, queryId)));
+            answers.add(ArchiveResults.result(
+                    query.room(),
+                    query.requester(),
+                    queryId,
+                    each.id(),
+                    each.at().toEpochMilli(),
+                    each.message()));
         }
         if (request.child("flip-page", NAMESPACE) != null) {
             Collections.reverse(answers);
@@ -122,24 +126,6 @@ public final class ArchiveFeature implements Feature, RoomExtension {
         return page.items().stream()
                 .mapToInt(each -> each.message().payload().length)
                 .sum();
-    }
-
-    /** Wraps the unchanged bytes of a message in a forwarded result (XEP-0297). */
-    private static Payload result(ArchivedMessage archived, @Nullable String queryId) {
-
-        ByteBuf out = Unpooled.buffer(archived.message().payload().length + 512);
-        ByteBufUtil.writeAscii(out, "<result xmlns='" + NAMESPACE + "' id='" + archived.id() + "'");
-        if (queryId != null) {
-            ByteBufUtil.writeAscii(out, " queryid=");
-            XmlBytes value = XmlBytes.begin();
-            value.quoted(out, queryId);
-            value.flush(out);
-        }
-        ByteBufUtil.writeAscii(out, "><forwarded xmlns='urn:xmpp:forward:0'>");
-        ByteBufUtil.writeAscii(out, "<delay xmlns='urn:xmpp:delay' stamp='" + archived.at() + "'/>");
-        archived.message().encodeStandalone(out);
-        ByteBufUtil.writeAscii(out, "</forwarded></result>");
-        return Payload.of(ByteBufUtil.getBytes(out));
     }
 
     private static Element metadata(List<ArchivedMessage> all) {

@@ -2,7 +2,6 @@ package org.trestle.xmpp.feature.muc.archive;
 
 import java.time.Instant;
 import java.time.format.DateTimeParseException;
-import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -13,40 +12,16 @@ import org.trestle.xmpp.feature.muc.model.ArchivedMessage;
 import org.trestle.xmpp.feature.muc.model.RoomException;
 import org.trestle.xmpp.form.DataForm;
 import org.trestle.xmpp.form.Field;
-import org.trestle.xmpp.form.Field.Kind;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.rsm.ResultSetPage;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.stanza.StanzaErrorException;
 import org.trestle.xmpp.xml.Element;
 
-/** Selects the messages that match an archive query (XEP-0313 4.1). */
+/** Selects the history messages that match an archive query (XEP-0313 4.1). */
 final class ArchiveFilter {
-    private static final String VALIDATE = "http://jabber.org/protocol/xdata-validate";
 
     private ArchiveFilter() {}
-
-    /** Returns the form that lists the supported filter fields. */
-    static Element form() {
-        List<Field> fields = new ArrayList<>(List.of(Field.of(Kind.JID_SINGLE, "with", null)));
-        List.of("start", "end", "before-id", "after-id")
-                .forEach(name -> fields.add(Field.of(Kind.TEXT_SINGLE, name, null)));
-        Element.Builder form = Element.of("x", DataForm.NAMESPACE).attribute("type", "form");
-        DataForm.of(DataForm.Type.FORM, ArchiveFeature.NAMESPACE, null, null, fields)
-                .element()
-                .children()
-                .forEach(form::child);
-        Element any = Element.of("validate", VALIDATE)
-                .attribute("datatype", "xs:string")
-                .child("open")
-                .build();
-        Element ids = Element.of("field", DataForm.NAMESPACE)
-                .attribute("type", Kind.LIST_MULTI.typeName())
-                .attribute("var", "ids")
-                .child(any)
-                .build();
-        return form.child(ids).build();
-    }
 
     static Predicate<ArchivedMessage> of(Element query, List<ArchivedMessage> all)
             throws RoomException, StanzaErrorException {

@@ -85,7 +85,7 @@ public final class RoomBroadcaster {
         for (RoomEvent event : broadcastEvents.events()) {
             delivery.nextEvent();
             if (event instanceof GroupMessage groupMessage) {
-                groupMessage(live, groupMessage, row, origin.number());
+                groupMessage(live, groupMessage, row, origin.number(), broadcastEvents.archiveId());
             } else if (event instanceof Joined joined) {
                 joined(live, joined, origin);
             } else if (event instanceof PresenceChanged changed) {
@@ -106,21 +106,25 @@ public final class RoomBroadcaster {
 
     // Messages.
 
-    private void groupMessage(LiveRoom live, GroupMessage groupMessage, Row row, int number) {
+    private void groupMessage(LiveRoom live, GroupMessage groupMessage, Row row, int number, String archiveId) {
         if (!live.recordMessage(groupMessage, number)) {
             store.rejectedMessages().hide(row);
+            store.archive().remove(live, archiveId);
             return;
         }
         Occupant occupant = groupMessage.nick().isEmpty() ? null : live.occupantOf(groupMessage.session());
         boolean permitted = groupMessage.nick().isEmpty() || groupMessage.mayBeSentBy(occupant);
-        if (!permitted) {
-            store.rejectedMessages().hideIfCertain(live, row, groupMessage);
+        // A history row that was restored from a backup has no session.
+        if (!permitted
+                && store.rejectedMessages().hideIfCertain(live, row, groupMessage)
+                && !groupMessage.session().isEmpty()) {
+            store.archive().remove(live, archiveId);
         }
         if (live.room() == null || !permitted) {
             bounce(live, groupMessage);
             return;
         }
-        Message message = RoomHistory.message(live, groupMessage, row.version());
+        Message message = history.liveMessage(live, groupMessage, row, archiveId);
         RoomRules rules = store.rules(live);
         if (live.isLarge()) {
             message.prepareBroadcast();

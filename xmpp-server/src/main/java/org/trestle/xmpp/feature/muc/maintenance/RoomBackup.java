@@ -20,7 +20,6 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.TablesImage;
 import org.trestle.xmpp.feature.muc.model.HistoryEntry;
 import org.trestle.xmpp.feature.muc.model.Room;
-import org.trestle.xmpp.feature.muc.model.RoomEvent.GroupMessage;
 import org.trestle.xmpp.feature.muc.store.RoomStore;
 import org.trestle.xmpp.feature.muc.store.RoomUpdate;
 
@@ -171,11 +170,7 @@ public final class RoomBackup {
      * message without a session is neither delivered nor bounced.
      */
     private static byte[] withoutSession(byte[] historyRow) {
-        HistoryEntry kept = HistoryEntry.decode(historyRow);
-        GroupMessage output = kept.message();
-        GroupMessage detached = new GroupMessage(
-                output.nick(), "", output.occupant(), output.id(), output.lang(), output.content(), output.at());
-        return new HistoryEntry(detached, kept.sender(), kept.nonAnonymous(), kept.tombstone()).encode();
+        return HistoryEntry.decode(historyRow).withoutSession().encode();
     }
 
     /**

@@ -3,15 +3,23 @@ package org.trestle.xmpp.feature.muc.model;
 import java.util.List;
 
 /**
- * The contents of an event row. A row has three parts and may end after any of them: the events, the fields that
- * {@link HistoryEntry} adds, and the origin. A node reads as many parts as its release knows.
+ * The contents of an event row. A row has four parts and may end after any of them: the events, the fields that
+ * {@link HistoryEntry} adds, the origin, and the archive ID of a message. A node reads as many parts as its release knows.
  */
-public record EventRow(List<RoomEvent> events, EventOrigin origin) {
+public record EventRow(List<RoomEvent> events, EventOrigin origin, String archiveId) {
+
+    public EventRow(List<RoomEvent> events, EventOrigin origin) {
+        this(events, origin, "");
+    }
+
     public byte[] encode() {
         return RoomEvent.FORMAT.write(out -> {
             RoomEvent.writeAll(events, out);
             HistoryEntry.writeEmptyFields(out);
             origin.write(out);
+            if (!archiveId.isEmpty()) {
+                out.writeUTF(archiveId);
+            }
         });
     }
 
@@ -21,7 +29,8 @@ public record EventRow(List<RoomEvent> events, EventOrigin origin) {
             if (in.available() > 0) {
                 HistoryEntry.skip(in);
             }
-            return new EventRow(events, in.available() > 0 ? EventOrigin.read(in) : EventOrigin.NONE);
+            EventOrigin origin = in.available() > 0 ? EventOrigin.read(in) : EventOrigin.NONE;
+            return new EventRow(events, origin, in.available() > 0 ? in.readUTF() : "");
         });
     }
 }

@@ -15,12 +15,18 @@ import org.trestle.xmpp.feature.muc.model.RoomEvent.GroupMessage;
  * @param sender the sender's real JID; empty if the room sent the message or the row does not contain the JID
  * @param nonAnonymous whether the room was non-anonymous when the message was sent
  * @param tombstone the tombstone of the message that this one retracts
+ * @param archiveId the message's ID in the room's archive in the store; empty if it was not archived when it was sent
  */
 public record HistoryEntry(
         GroupMessage message,
         String sender,
         boolean nonAnonymous,
-        @Nullable Tombstone tombstone) {
+        @Nullable Tombstone tombstone,
+        String archiveId) {
+
+    public HistoryEntry(GroupMessage message, String sender, boolean nonAnonymous, @Nullable Tombstone tombstone) {
+        this(message, sender, nonAnonymous, tombstone, "");
+    }
     /**
      * The placeholder that replaces a retracted message in the archive, with the log index of that message. A tombstone
      * has no row of its own, because a newly written row is broadcast to all occupants and sorts as the newest message.
@@ -35,6 +41,22 @@ public record HistoryEntry(
                 sender,
                 nonAnonymous,
                 null);
+    }
+
+    public HistoryEntry withArchiveId(String id) {
+        return new HistoryEntry(message, sender, nonAnonymous, tombstone, id);
+    }
+
+    /** Returns this entry without the sender's session, which matters only until the message has been broadcast. */
+    public HistoryEntry withoutSession() {
+        GroupMessage detached = new GroupMessage(
+                message.nick(), "", message.occupant(), message.id(), message.lang(), message.content(), message.at());
+        return new HistoryEntry(detached, sender, nonAnonymous, tombstone, archiveId);
+    }
+
+    /** Encodes the entry as the payload of a record in the room's archive, which {@link #decode} can read. */
+    public byte[] encodeRecord() {
+        return new HistoryEntry(withoutSession().message, sender, nonAnonymous, null).encode();
     }
 
     public byte[] encode() {
@@ -54,6 +76,9 @@ public record HistoryEntry(
                 ByteFormat.bytes(out, tombstone.remains().encode());
             }
             origin.write(out);
+            if (!archiveId.isEmpty()) {
+                out.writeUTF(archiveId);
+            }
         });
     }
 
@@ -63,11 +88,15 @@ public record HistoryEntry(
             if (in.available() == 0) {
                 return new HistoryEntry(message, "", false, null);
             }
-            return new HistoryEntry(
+            HistoryEntry entry = new HistoryEntry(
                     message,
                     in.readUTF(),
                     in.readBoolean(),
                     in.readBoolean() ? new Tombstone(in.readLong(), in.readUTF(), decode(ByteFormat.bytes(in))) : null);
+            if (in.available() > 0) {
+                EventOrigin.read(in);
+            }
+            return in.available() > 0 ? entry.withArchiveId(in.readUTF()) : entry;
         });
     }
 

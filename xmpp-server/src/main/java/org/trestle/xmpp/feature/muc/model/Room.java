@@ -20,6 +20,7 @@ import org.trestle.xmpp.jid.Jid;
  * @param locked true until the owner has submitted the initial configuration (XEP-0045 10.1)
  * @param salt makes the occupant IDs (XEP-0421) specific to this room
  * @param version the version of the row from which this value derives; a write is conditional on that version
+ * @param archived whether the owners want the messages archived (XEP-0313)
  */
 public record Room(
         RoomConfig config,
@@ -28,7 +29,8 @@ public record Room(
         boolean locked,
         String salt,
         @Nullable Subject subject,
-        long version) {
+        long version,
+        boolean archived) {
 
     /**
      * The current subject.
@@ -39,6 +41,23 @@ public record Room(
     public record Subject(String nick, byte[] content, long at) {}
 
     private static final ByteFormat FORMAT = new ByteFormat(1);
+
+    /** Creates a room with the default for {@link #archived}. */
+    public Room(
+            RoomConfig config,
+            RoomPrivacy privacy,
+            Map<String, Affiliation> affiliations,
+            boolean locked,
+            String salt,
+            @Nullable Subject subject,
+            long version) {
+        this(config, privacy, affiliations, locked, salt, subject, version, isArchivedByDefault(config));
+    }
+
+    /** In earlier releases the history is the archive, so a room without a history has no archive either. */
+    public static boolean isArchivedByDefault(RoomConfig config) {
+        return config.historyLength() > 0;
+    }
 
     /** This many affiliations fit into one row with a safety margin. */
     public static final int MAX_AFFILIATIONS = 5000;
@@ -63,15 +82,19 @@ public record Room(
     }
 
     public Room with(RoomConfig other) {
-        return new Room(other, privacy, affiliations, false, salt, subject, version);
+        return new Room(other, privacy, affiliations, false, salt, subject, version, archived);
     }
 
     public Room with(RoomPrivacy other) {
-        return new Room(config, other, affiliations, locked, salt, subject, version);
+        return new Room(config, other, affiliations, locked, salt, subject, version, archived);
     }
 
     public Room with(Subject other) {
-        return new Room(config, privacy, affiliations, locked, salt, other, version);
+        return new Room(config, privacy, affiliations, locked, salt, other, version, archived);
+    }
+
+    public Room withArchive(boolean wanted) {
+        return new Room(config, privacy, affiliations, locked, salt, subject, version, wanted);
     }
 
     public Room with(String account, Affiliation affiliation) {
@@ -85,7 +108,7 @@ public record Room(
         } else {
             accounts.forEach(account -> all.put(account, affiliation));
         }
-        return new Room(config, privacy, all, locked, salt, subject, version);
+        return new Room(config, privacy, all, locked, salt, subject, version, archived);
     }
 
     public boolean isLastOwner(String account) {
@@ -123,7 +146,11 @@ public record Room(
                 out.writeInt(subject.content().length);
                 out.write(subject.content());
             }
-            privacy.write(out); // This must come last: rows of older releases end before it.
+            // The remaining fields are optional: rows of older releases end before them.
+            privacy.write(out);
+            if (archived != isArchivedByDefault(config)) {
+                out.writeBoolean(archived);
+            }
         });
     }
 
@@ -145,7 +172,8 @@ public record Room(
                 subject = new Subject(nick, in.readNBytes(in.readInt()), at);
             }
             RoomPrivacy privacy = in.available() > 0 ? RoomPrivacy.read(in) : RoomPrivacy.DEFAULT;
-            return new Room(config, privacy, affiliations, locked, salt, subject, row.version());
+            boolean archived = in.available() > 0 ? in.readBoolean() : isArchivedByDefault(config);
+            return new Room(config, privacy, affiliations, locked, salt, subject, row.version(), archived);
         });
     }
 }

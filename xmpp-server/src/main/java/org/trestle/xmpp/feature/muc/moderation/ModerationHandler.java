@@ -72,16 +72,18 @@ record ModerationHandler(Timers timers) implements RoomExtension {
                 reason.length() > MAX_REASON_CHARS,
                 Condition.NOT_ACCEPTABLE,
                 "a reason may have at most " + MAX_REASON_CHARS + " characters");
-        query.change(change -> {
-            Occupant moderator = query.occupant();
-            if (moderator == null || moderator.role() != Role.MODERATOR) {
-                throw new RoomException(
-                        Condition.FORBIDDEN, "only moderators may retract the messages of other occupants");
-            }
-            ModeratorAction action =
-                    new ModeratorAction(query.room().withResource(moderator.nick()), query.occupantId(), reason);
-            query.retract(change, action.on(target, timers.now().truncatedTo(ChronoUnit.MILLIS)));
-        });
+        query.findArchived(
+                target,
+                archived -> query.change(change -> {
+                    Occupant moderator = query.occupant();
+                    if (moderator == null || moderator.role() != Role.MODERATOR) {
+                        throw new RoomException(
+                                Condition.FORBIDDEN, "only moderators may retract the messages of other occupants");
+                    }
+                    ModeratorAction action = new ModeratorAction(
+                            query.room().withResource(moderator.nick()), query.occupantId(), reason);
+                    query.retract(change, action.on(target, timers.now().truncatedTo(ChronoUnit.MILLIS)), archived);
+                }));
     }
 
     /** The moderator who retracts a message, and the reason. */

@@ -29,10 +29,18 @@ final class RoomConfigForm {
     private static final String FIELD = "muc#roomconfig_";
     private static final List<Integer> SIZES = List.of(10, 20, 30, 50, 100, 200, 500);
 
+    /** The names under which clients submit the archive setting. They come from different servers. */
+    private static final List<String> ARCHIVE_FIELDS = List.of(FIELD + "enablearchiving", FIELD + "mam", "mam");
+
     private RoomConfigForm() {}
 
-    /** Builds the form. {@code more} contains read-only fields that the rules of the service add. */
-    static DataForm of(Room room, boolean meeting, Map<String, String> more) {
+    /**
+     * Builds the form.
+     *
+     * @param archivable whether the room can have an archive in the store
+     * @param more read-only fields that the rules of the service add
+     */
+    static DataForm of(Room room, boolean meeting, boolean archivable, Map<String, String> more) {
         RoomConfig config = room.config();
         List<Field> fields = new ArrayList<>(List.of(
                 text("roomname", "Name", config.name()),
@@ -63,6 +71,9 @@ final class RoomConfigForm {
                                 config.maxOccupants() == 0 ? "none" : Integer.toString(config.maxOccupants()))
                         .withOptions(sizes(config.maxOccupants())),
                 text("historylength", "Number of history messages", Integer.toString(config.historyLength()))));
+        if (archivable) {
+            fields.add(flag("enablearchiving", "Archive messages", room.archived()));
+        }
         if (!meeting) {
             fields.addAll(fields(room.privacy()));
         }
@@ -135,7 +146,7 @@ final class RoomConfigForm {
     }
 
     /** Returns the room with the submitted form applied. */
-    static Room read(DataForm form, Room before) throws RoomException {
+    static Room read(DataForm form, Room before, boolean archivable) throws RoomException {
         RoomConfig previous = before.config();
         // A password without the passwordprotectedroom field turns password protection on.
         boolean locked = flag(
@@ -170,7 +181,9 @@ final class RoomConfigForm {
                 password,
                 number(form, "maxusers", previous.maxOccupants(), Integer.MAX_VALUE),
                 number(form, "historylength", previous.historyLength(), RoomConfig.MAX_HISTORY_MESSAGES));
-        Room room = before.with(config).with(privacy(form, before.privacy()));
+        Room room = before.with(config)
+                .with(privacy(form, before.privacy()))
+                .withArchive(archivable ? archived(form, before.archived()) : Room.isArchivedByDefault(config));
         for (Affiliation each : List.of(Affiliation.ADMIN, Affiliation.OWNER)) {
             String field = FIELD + "room" + each.value() + "s";
             if (form.fields().stream().anyMatch(given -> given.var().equals(field))) {
@@ -182,6 +195,16 @@ final class RoomConfigForm {
                 Condition.CONFLICT,
                 "a room must have at least one owner");
         return room;
+    }
+
+    /** A client may return the form's own field unchanged and set another one, so any field that differs decides. */
+    private static boolean archived(DataForm form, boolean before) throws RoomException {
+        for (String field : ARCHIVE_FIELDS) {
+            if (flagField(form, field, before) != before) {
+                return !before;
+            }
+        }
+        return before;
     }
 
     private static RoomPrivacy privacy(DataForm form, RoomPrivacy previous) throws RoomException {
@@ -234,14 +257,18 @@ final class RoomConfigForm {
     }
 
     private static boolean flag(DataForm form, String name, boolean before) throws RoomException {
-        String value = form.value(FIELD + name);
+        return flagField(form, FIELD + name, before);
+    }
+
+    private static boolean flagField(DataForm form, String field, boolean before) throws RoomException {
+        String value = form.value(field);
         if (value == null) {
             return before;
         }
         return switch (value.trim().toLowerCase(Locale.ROOT)) {
             case "1", "true" -> true;
             case "0", "false" -> false;
-            default -> throw new RoomException(Condition.NOT_ACCEPTABLE, FIELD + name + " must be 1 or 0");
+            default -> throw new RoomException(Condition.NOT_ACCEPTABLE, field + " must be 1 or 0");
         };
     }
 

@@ -6,6 +6,8 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
+import org.trestle.xmpp.archive.ArchiveRules;
+import org.trestle.xmpp.archive.SenderSequences;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
 import org.trestle.xmpp.feature.muc.model.EventOrigin;
@@ -19,6 +21,7 @@ import org.trestle.xmpp.feature.muc.model.RoomEvent;
 import org.trestle.xmpp.feature.muc.model.RoomEvent.GroupMessage;
 import org.trestle.xmpp.feature.muc.model.RoomException;
 import org.trestle.xmpp.feature.muc.occupantid.OccupantIds;
+import org.trestle.xmpp.feature.muc.store.RoomArchive;
 import org.trestle.xmpp.feature.muc.store.RoomLimits;
 import org.trestle.xmpp.feature.muc.store.RoomStore;
 import org.trestle.xmpp.jid.Jid;
@@ -50,8 +53,14 @@ final class RoomMessageHandler {
         return sender;
     }
 
-    /** Handles a groupchat message. {@code number} is its sequence number in the sender's session. */
-    Change groupchat(LiveRoom live, Message message, String session, int number, long now) throws RoomException {
+    /**
+     * Handles a groupchat message.
+     *
+     * @param number its sequence number in the sender's session
+     * @param resumable whether the sender is a client that may send the message again after a failover
+     */
+    Change groupchat(LiveRoom live, Message message, String session, int number, boolean resumable, long now)
+            throws RoomException {
         Room room = RoomPresenceHandler.room(live);
         Occupant sender = sender(live, session);
         RoomException.when(
@@ -85,15 +94,20 @@ final class RoomMessageHandler {
                     .bytes();
             store.put(change, live, room.with(new Room.Subject(sender.nick(), later, now)));
             store.publish(change, live, List.of(event), origin); // Joining users get the subject after the history.
-        } else if (belongsInHistory(message.content())) {
-            store.publishMessage(
-                    change,
-                    live,
-                    new HistoryEntry(
-                            event, sender.jid().toString(), room.config().nonAnonymous(), null),
-                    origin);
+            return change.build();
+        }
+        HistoryEntry entry =
+                new HistoryEntry(event, sender.jid().toString(), room.config().nonAnonymous(), null);
+        if (store.archive().isEnabled(live) && ArchiveRules.isArchivable(message.content())) {
+            entry = store.archive().add(change, live, entry);
+            if (resumable && RoomArchive.isAtomic(entry)) {
+                SenderSequences.requireNew(change, sender.jid(), session, SenderSequences.ROOMS, number);
+            }
+        }
+        if (belongsInHistory(message.content())) {
+            store.publishMessage(change, live, entry, origin);
         } else {
-            store.publish(change, live, List.of(event), origin);
+            store.publishArchived(change, live, entry, origin);
         }
         return change.build();
     }

@@ -49,7 +49,11 @@ final class RoomOwnerHandler {
     Element form(LiveRoom live, Jid requester) throws RoomException {
         RoomRules rules = store.rules(live);
         return Element.of("query", MucElements.OWNER)
-                .child(RoomConfigForm.of(owned(live, requester), rules.areMeetings(), rules.fields(live.address()))
+                .child(RoomConfigForm.of(
+                                owned(live, requester),
+                                rules.areMeetings(),
+                                store.archive().isSupported(live),
+                                rules.fields(live.address()))
                         .element())
                 .build();
     }
@@ -79,7 +83,7 @@ final class RoomOwnerHandler {
                             live, room, Element.of("destroy", MucElements.USER).build())
                     : null;
         }
-        Room now = RoomConfigForm.read(form, room);
+        Room now = RoomConfigForm.read(form, room, store.archive().isSupported(live));
         RoomRules rules = store.rules(live);
         for (String owner : room.affiliations().keySet()) {
             if (rules.isRequired(Jid.of(

@@ -2,12 +2,17 @@ package org.trestle.xmpp.feature.muc.protocol;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
+import org.trestle.xmpp.archive.ArchiveResults;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.feature.muc.commit.RoomCommitter;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
 import org.trestle.xmpp.feature.muc.model.ArchivedMessage;
+import org.trestle.xmpp.feature.muc.model.HistoryEntry;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.feature.muc.model.Retraction;
@@ -16,6 +21,7 @@ import org.trestle.xmpp.feature.muc.model.Room;
 import org.trestle.xmpp.feature.muc.model.RoomEvent;
 import org.trestle.xmpp.feature.muc.model.RoomException;
 import org.trestle.xmpp.feature.muc.occupantid.OccupantIds;
+import org.trestle.xmpp.feature.muc.store.RoomArchive;
 import org.trestle.xmpp.feature.muc.store.RoomHistory;
 import org.trestle.xmpp.feature.muc.store.RoomStore;
 import org.trestle.xmpp.jid.BareJid;
@@ -40,6 +46,18 @@ public final class RoomQuery {
     public interface Edit {
         void make(Change.Builder change) throws RoomException;
     }
+
+    /** Checks a request on the requester's event loop, and starts to produce its stanzas, with the IQ reply last. */
+    public interface StoreReading {
+        CompletionStage<List<Stanza>> read() throws RoomException;
+    }
+
+    /**
+     * A user who may read the messages of a room.
+     *
+     * @param moderates whether the user may see the real JIDs of anonymous senders
+     */
+    public record Reader(LiveRoom live, Room room, boolean moderates) {}
 
     private final RoomStore store;
     private final RoomCommitter committer;
@@ -94,11 +112,26 @@ public final class RoomQuery {
         return RoomPresenceHandler.room(live);
     }
 
-    /**
-     * Returns the history that the requester would receive by joining, oldest first. A user who is not in the room is
-     * refused unless it could join on the strength of its JID alone, without a password.
-     */
+    /** Returns the history that the requester would receive by joining, oldest first. */
     public List<ArchivedMessage> history() throws RoomException {
+        Reader reader = reader();
+        return new RoomHistory(store).archive(reader.live(), reader.room(), requester(), reader.moderates());
+    }
+
+    public RoomArchive archive() {
+        return store.archive();
+    }
+
+    /** Returns whether the room's archive is in the store. Otherwise its {@link #history} serves as the archive. */
+    public boolean isArchived() {
+        return store.archive().isEnabled(store.at(room));
+    }
+
+    /**
+     * Checks that the requester may read the room's messages. A user who is not in the room is refused unless it could
+     * join on the strength of its JID alone, without a password.
+     */
+    public Reader reader() throws RoomException {
         Room existingRoom = existingRoom();
         Occupant inside = occupant();
         Affiliation affiliation = existingRoom.affiliation(requester());
@@ -110,7 +143,7 @@ public final class RoomQuery {
                 Condition.FORBIDDEN,
                 "only users who may join this room may read its history");
         boolean moderates = inside == null ? affiliation.atLeast(Affiliation.ADMIN) : inside.role() == Role.MODERATOR;
-        return new RoomHistory(store).archive(store.at(room), existingRoom, requester(), moderates);
+        return new Reader(store.at(room), existingRoom, moderates);
     }
 
     /** Replies without changing the room. */
@@ -122,6 +155,48 @@ public final class RoomQuery {
             return null;
         };
         committer.change(iq, sender, decision, () -> answers.forEach(each -> sender.deliver(each, null)));
+    }
+
+    /** Replies from the store. The requester's later stanzas do not wait for the read. */
+    public void readStore(StoreReading reading) {
+        CompletableFuture<Void> answered = new CompletableFuture<>();
+        RoomCommitter.Decision decision = () -> {
+            existingRoom();
+            CompletionStage<List<Stanza>> answers = reading.read();
+            sender.pending(iq, answered);
+            answers.whenComplete((stanzas, failed) -> sender.onLoop(() -> {
+                answered.complete(null);
+                if (failed == null) {
+                    stanzas.forEach(each -> sender.deliver(each, null));
+                } else {
+                    committer.refuse(iq, sender, new RoomException(ArchiveResults.error(failed)));
+                }
+            }));
+            return null;
+        };
+        committer.change(iq, sender, decision, () -> {});
+    }
+
+    /** Looks up a message in the store, and passes it, or null if it is not there, to a task on the requester's event loop. */
+    public void findArchived(String id, Consumer<@Nullable HistoryEntry> task) {
+        LiveRoom live = store.at(room);
+        if (!store.archive().isSupported(live)) {
+            task.accept(null);
+            return;
+        }
+        CompletableFuture<Void> found = new CompletableFuture<>();
+        sender.deferAckUntil(found);
+        sender.pending(iq, found);
+        store.archive()
+                .find(live, id)
+                .whenComplete((entry, failed) -> sender.runLater(() -> {
+                    if (failed == null) {
+                        task.accept(entry);
+                    } else {
+                        committer.refuse(iq, sender, new RoomException(ArchiveResults.error(failed)));
+                    }
+                    found.complete(null);
+                }));
     }
 
     /** Commits a change, and replies when every reachable node has applied it. */
@@ -148,8 +223,13 @@ public final class RoomQuery {
         store.publish(change, store.at(room), List.of(new RoomEvent.Reconfigured(List.of(104))));
     }
 
-    /** Adds the removal of a message from the history, and the notification of all occupants. */
-    public void retract(Change.Builder change, Retraction retraction) throws RoomException {
-        new RoomHistory(store).retract(change, store.at(room), retraction);
+    /**
+     * Adds the removal of a message from the history and the archive, and the notification of all occupants.
+     *
+     * @param archived the result of {@link #findArchived}
+     */
+    public void retract(Change.Builder change, Retraction retraction, @Nullable HistoryEntry archived)
+            throws RoomException {
+        new RoomHistory(store).retract(change, store.at(room), existingRoom(), retraction, archived);
     }
 }

@@ -275,7 +275,13 @@ public final class RoomStanzaDispatcher {
                 Message whole = occupant == null ? message : store.rules(live).message(occupant, message);
                 return mayBeDuplicate && live.isCommitted(sender.id(), whole, number)
                         ? null
-                        : messageHandler.groupchat(live, whole, sender.id(), number, now());
+                        : messageHandler.groupchat(
+                                live,
+                                whole,
+                                sender.id(),
+                                number,
+                                sender instanceof ClientSession && sender.isResumable(),
+                                now());
             };
             if (MucElements.isSubject(message)) {
                 committer.change(message, sender, decision, () -> {});

@@ -54,11 +54,14 @@ public final class RejectedMessages {
 
     /**
      * Hides a row whose sender was not allowed to send it, provided that this node's view of the occupants is reliable.
+     * Returns whether it is.
      */
-    public void hideIfCertain(LiveRoom live, Row row, GroupMessage message) {
-        if (isCertain(live, row, message)) {
+    public boolean hideIfCertain(LiveRoom live, Row row, GroupMessage message) {
+        boolean certain = isCertain(live, row, message);
+        if (certain) {
             hide(row);
         }
+        return certain;
     }
 
     private boolean isCertain(LiveRoom live, Row row, GroupMessage message) {
@@ -68,7 +71,7 @@ public final class RejectedMessages {
         String prefix = live.address() + "/";
         Row last = tables.get(RoomStore.EVENTS, prefix + RoomStore.TRANSIENT_SUFFIX);
         return last != null
-                && last.version() < row.version()
+                && (last.version() < row.version() || last.key().equals(row.key()))
                 && tables.rows(RoomStore.OCCUPANTS, prefix + message.nick()).stream()
                         .noneMatch(each ->
                                 message.mayBeSentBy(Occupant.decode(each.key().substring(prefix.length()), each)));

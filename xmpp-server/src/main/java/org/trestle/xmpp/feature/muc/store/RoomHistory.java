@@ -7,10 +7,13 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
+import org.trestle.xmpp.archive.ArchiveIds;
 import org.trestle.xmpp.feature.muc.model.ArchivedMessage;
 import org.trestle.xmpp.feature.muc.model.EventOrigin;
 import org.trestle.xmpp.feature.muc.model.HistoryEntry;
@@ -27,6 +30,7 @@ import org.trestle.xmpp.feature.muc.occupantid.OccupantIds;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
@@ -47,11 +51,19 @@ public final class RoomHistory {
     }
 
     /**
-     * Builds a groupchat message without a recipient. {@code version} is its log index, and {@code more} is appended to
-     * its content.
+     * Builds the groupchat message of a row that is being applied, without a recipient. In an archived room, a message that
+     * is not archived has no stanza ID, because clients continue their archive queries after the last ID that they saw.
      */
-    public static Message message(LiveRoom live, GroupMessage event, long version, Element... more) {
-        return message(live, event, id(version), more);
+    public Message liveMessage(LiveRoom live, GroupMessage event, Row row, String archiveId) {
+        if (!archiveId.isEmpty()) {
+            return message(live, event, archiveId);
+        }
+        if (!RoomStore.isTransient(row.key())) {
+            store.archive().forgetImport(live.address());
+        } else if (store.archive().isEnabled(live)) {
+            return message(live, event, "");
+        }
+        return message(live, event, id(row.version()));
     }
 
     private static String id(long version) {
@@ -64,10 +76,12 @@ public final class RoomHistory {
 
     private static Message message(LiveRoom live, GroupMessage event, String id, Element... more) {
         List<Element> added = new ArrayList<>();
-        added.add(Element.of("stanza-id", MucElements.STANZA_ID)
-                .attribute("by", live.address().toString())
-                .attribute("id", id)
-                .build());
+        if (!id.isEmpty()) {
+            added.add(Element.of("stanza-id", MucElements.STANZA_ID)
+                    .attribute("by", live.address().toString())
+                    .attribute("id", id)
+                    .build());
+        }
         if (!event.occupant().isEmpty()) {
             added.add(OccupantIds.element(event.occupant()));
         }
@@ -92,7 +106,8 @@ public final class RoomHistory {
             boolean shared = rowsPerIndex.getOrDefault(row.version(), 0) > 1;
             String id = shared ? id(row.version(), row.key()) : id(row.version());
             HistoryEntry stored = HistoryEntry.decode(row.value());
-            all.add(new Entry(row.key(), row.version(), id, stored));
+            all.add(new Entry(
+                    row.key(), row.version(), stored.archiveId().isEmpty() ? id : stored.archiveId(), stored));
             HistoryEntry.Tombstone gone = stored.tombstone();
             if (gone != null && !shared && gone.version() < row.version()) {
                 all.add(new Entry("", gone.version(), gone.id(), gone.remains()));
@@ -101,6 +116,19 @@ public final class RoomHistory {
         all.sort(Comparator.comparingLong(Entry::version)
                 .thenComparingLong(each -> each.stored().message().at()));
         return all;
+    }
+
+    /** Returns the history messages that were not archived when they were sent, by their IDs and oldest first. */
+    Map<String, HistoryEntry> unarchived(LiveRoom live) {
+        Room room = live.room();
+        List<Entry> all = all(live);
+        Map<String, HistoryEntry> unarchived = new LinkedHashMap<>();
+        all.stream()
+                .skip(Math.max(0, all.size() - (room == null ? 0 : room.config().historyLength())))
+                .filter(each -> each.stored().archiveId().isEmpty()
+                        && (!each.isTombstone() || !ArchiveIds.isGenerated(each.id())))
+                .forEach(each -> unarchived.put(each.id(), each.stored()));
+        return unarchived;
     }
 
     /**
@@ -160,32 +188,34 @@ public final class RoomHistory {
      */
     public List<ArchivedMessage> archive(LiveRoom live, Room room, Jid reader, boolean moderates) {
         return visibleTo(live, reader).stream()
-                .map(each -> archived(
-                        live,
-                        each,
-                        moderates
-                                || (room.config().nonAnonymous()
-                                        && each.stored().nonAnonymous())))
+                .map(each -> archived(live, room, each.id(), each.stored(), moderates))
                 .toList();
     }
 
-    private static ArchivedMessage archived(LiveRoom live, Entry entry, boolean showJid) {
-        GroupMessage event = entry.stored().message();
-        String sender = entry.stored().sender();
+    /** Returns one message of the archive, as described at {@link #archive}. */
+    public static ArchivedMessage archived(
+            LiveRoom live, Room room, String id, HistoryEntry stored, boolean moderates) {
+        boolean showJid = moderates || (room.config().nonAnonymous() && stored.nonAnonymous());
+        GroupMessage event = stored.message();
+        String sender = stored.sender();
         Instant at = Instant.ofEpochMilli(event.at());
         if (!showJid || sender.isEmpty()) {
-            return new ArchivedMessage(entry.id(), at, null, message(live, event, entry.id()));
+            return new ArchivedMessage(id, at, null, message(live, event, id));
         }
         Element userElement = MucElements.user(
                 Element.of("item", MucElements.USER).attribute("jid", sender).build(), List.of(), null);
-        return new ArchivedMessage(entry.id(), at, Jid.of(sender), message(live, event, entry.id(), userElement));
+        return new ArchivedMessage(id, at, Jid.of(sender), message(live, event, id, userElement));
     }
 
     /**
      * Retracts a message. This also works for a message that has left the history, because clients still show it.
      * Nothing is written if the message is known to be retracted already.
+     *
+     * @param archived the message as the store has it, or null if it is not there
      */
-    public void retract(Change.Builder change, LiveRoom live, Retraction retraction) throws RoomException {
+    public void retract(
+            Change.Builder change, LiveRoom live, Room room, Retraction retraction, @Nullable HistoryEntry archived)
+            throws RoomException {
         GroupMessage notice = new GroupMessage(
                 "",
                 "",
@@ -199,21 +229,41 @@ public final class RoomHistory {
                         || id(each.version(), each.key()).equals(retraction.target()))
                 .findFirst()
                 .orElse(null);
+        if ((target != null && target.isTombstone()) || (archived != null && isTombstone(archived))) {
+            return;
+        }
+        HistoryEntry original = target == null ? archived : target.stored();
+        RoomException.when(
+                original != null && original.message().nick().isEmpty(),
+                Condition.NOT_ALLOWED,
+                "messages from the room itself cannot be retracted");
+        if (archived != null) {
+            store.archive()
+                    .replace(
+                            change,
+                            live,
+                            room,
+                            retraction.target(),
+                            archived.with(retraction.tombstone().bytes()));
+        }
         if (target == null) {
             RoomException.when(
-                    !isPast(live, retraction.target()),
+                    archived == null && !isPast(live, retraction.target()),
                     Condition.ITEM_NOT_FOUND,
                     "this room has no message with this ID");
-            store.publishMessage(change, live, new HistoryEntry(notice, "", false, null), EventOrigin.NONE);
-        } else if (!target.isTombstone()) {
-            RoomException.when(
-                    target.stored().message().nick().isEmpty(),
-                    Condition.NOT_ALLOWED,
-                    "messages from the room itself cannot be retracted");
+            HistoryEntry entry = store.archive().add(change, live, new HistoryEntry(notice, "", false, null));
+            store.publishMessage(change, live, entry, EventOrigin.NONE);
+        } else {
             HistoryEntry left = target.stored().with(retraction.tombstone().bytes());
             HistoryEntry.Tombstone tombstone = new HistoryEntry.Tombstone(target.version(), target.id(), left);
-            store.replaceMessage(change, live, new HistoryEntry(notice, "", false, tombstone), target.key());
+            HistoryEntry entry = store.archive().add(change, live, new HistoryEntry(notice, "", false, tombstone));
+            store.replaceMessage(change, live, entry, target.key());
         }
+    }
+
+    /** Occupants cannot send this element, because the room removes it from their messages. */
+    private static boolean isTombstone(HistoryEntry entry) {
+        return Payload.of(entry.message().content()).hasChild("retracted", "urn:xmpp:message-retract:1");
     }
 
     private boolean isPast(LiveRoom live, String id) {

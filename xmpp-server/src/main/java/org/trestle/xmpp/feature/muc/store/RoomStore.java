@@ -54,6 +54,7 @@ public final class RoomStore {
     private final Tables tables;
     private final RejectedMessages rejectedMessages;
     private volatile @Nullable RoomLimits limits;
+    private volatile @Nullable RoomArchive archive;
     /** Serializes the initial scan of the tables with the changes that arrive from the log. */
     private final ReentrantLock readLock = new ReentrantLock();
 
@@ -277,6 +278,15 @@ public final class RoomStore {
         return Objects.requireNonNull(limits, "the room limits must be set before any request arrives");
     }
 
+    /** Sets the archive. It depends on this store, so it is set after the store has been created. */
+    public void archive(RoomArchive own) {
+        archive = own;
+    }
+
+    public RoomArchive archive() {
+        return Objects.requireNonNull(archive, "the room archive must be set before any request arrives");
+    }
+
     public Collection<LiveRoom> all() {
         return rooms.values();
     }
@@ -327,6 +337,14 @@ public final class RoomStore {
 
     public void publish(Change.Builder change, LiveRoom live, List<RoomEvent> events, EventOrigin origin) {
         change.put(EVENTS, live.address() + "/" + TRANSIENT_SUFFIX, new EventRow(events, origin).encode());
+    }
+
+    /** Sends a message that is archived, but is not added to the history. */
+    public void publishArchived(Change.Builder change, LiveRoom live, HistoryEntry entry, EventOrigin origin) {
+        change.put(
+                EVENTS,
+                live.address() + "/" + TRANSIENT_SUFFIX,
+                new EventRow(List.of(entry.message()), origin, entry.archiveId()).encode());
     }
 
     /**

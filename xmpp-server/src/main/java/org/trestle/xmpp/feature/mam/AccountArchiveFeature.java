@@ -1,0 +1,65 @@
+package org.trestle.xmpp.feature.mam;
+
+import static org.trestle.xmpp.archive.ArchiveRequest.NAMESPACE;
+
+import java.util.List;
+import java.util.Set;
+import org.trestle.xmpp.archive.ArchiveRequest;
+import org.trestle.xmpp.feature.DiscoInfo;
+import org.trestle.xmpp.feature.Feature;
+import org.trestle.xmpp.feature.FeatureContext;
+import org.trestle.xmpp.feature.FeatureInfo;
+import org.trestle.xmpp.feature.IqHandler;
+import org.trestle.xmpp.feature.Scope;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.StanzaError;
+
+/** Implements XEP-0313 and XEP-0441 for accounts, from feature level 5 on. */
+public final class AccountArchiveFeature implements Feature {
+    @Override
+    public FeatureInfo info() {
+        return new FeatureInfo("XEP-0441", "Message Archive Management Preferences", "0.2.0");
+    }
+
+    @Override
+    public List<FeatureInfo> implemented() {
+        return List.of(
+                info(),
+                new FeatureInfo("XEP-0334", "Message Processing Hints", "1.0.0"),
+                new FeatureInfo("XEP-0353", "Jingle Message Initiation", "0.8.0"));
+    }
+
+    @Override
+    public void install(FeatureContext context) {
+        ArchivePreferenceStore preferences = new ArchivePreferenceStore(context.services());
+        ArchivePolicy policy = new ArchivePolicy(context, preferences);
+        AccountArchiveStore store = new AccountArchiveStore(context.services(), context.storedMessages());
+        context.untilClosed(store::close);
+        context.untilClosed(context.services().store().listen(new ArchiveFeed(context, store)));
+        context.route().archiver(new AccountArchiver(context, policy, store));
+        context.discovery()
+                .accountInfo(jid -> Jid.parse(jid) instanceof BareJid account && policy.hasArchive(account)
+                        ? new DiscoInfo(List.of(), Set.copyOf(ArchiveRequest.FEATURES), List.of())
+                        : null);
+
+        ArchiveRequestHandler requests = new ArchiveRequestHandler(context, policy, preferences);
+        context.storedMessages().archives(requests);
+        IqHandler forbidden = request -> request.refuse(StanzaError.of(
+                policy.isEnabled() ? StanzaError.Condition.FORBIDDEN : StanzaError.Condition.SERVICE_UNAVAILABLE));
+        IqHandler form = requests.forOwner((request, session) -> request.answer(ArchiveRequest.form()));
+        register(context, Iq.Type.SET, "query", requests.forOwner(requests::query), forbidden);
+        register(context, Iq.Type.GET, "query", form, forbidden);
+        register(context, Iq.Type.GET, "metadata", requests.forOwner(requests::metadata), forbidden);
+        register(context, Iq.Type.GET, "prefs", requests.forOwner(requests::getPreferences), forbidden);
+        register(context, Iq.Type.SET, "prefs", requests.forOwner(requests::setPreferences), forbidden);
+    }
+
+    /** Others get the same refusal whether or not the account exists. */
+    private static void register(FeatureContext context, Iq.Type type, String name, IqHandler owner, IqHandler others) {
+        context.iq(type, name, NAMESPACE, Scope.ACCOUNT, owner);
+        context.iq(type, name, NAMESPACE, Scope.SUBSCRIBER, others);
+        context.iq(type, name, NAMESPACE, Scope.STRANGER, others);
+    }
+}

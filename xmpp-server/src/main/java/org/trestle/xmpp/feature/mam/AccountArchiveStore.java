@@ -1,0 +1,224 @@
+package org.trestle.xmpp.feature.mam;
+
+import io.netty.channel.EventLoop;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.NodeRole;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.time.Timers;
+import org.trestle.store.ArchiveEntry;
+import org.trestle.store.ArchiveName;
+import org.trestle.store.StoreException;
+import org.trestle.store.StoreWrite;
+import org.trestle.xmpp.archive.ArchiveIds;
+import org.trestle.xmpp.archive.ArchivePayload;
+import org.trestle.xmpp.archive.SenderSequences;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.feature.FeatureServices;
+import org.trestle.xmpp.feature.OfflineCopyStore;
+import org.trestle.xmpp.feature.StoredMessages;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.route.RouteHooks;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.stanza.Message;
+
+/**
+ * Commits archived messages. One command holds the record for both archives, the offline copy if the recipient has no
+ * session for the message, and the sender's sequence number. The state machine rejects a command whose number it has
+ * already seen, so a message that a client resends after a failover is archived and delivered once. Thread-safe.
+ */
+final class AccountArchiveStore implements AutoCloseable {
+    private static final String SENDERS = SenderSequences.TABLE;
+
+    private static final Duration CLEANUP_INTERVAL = Duration.ofSeconds(30);
+    private static final int MAX_CLEANUP_ROWS = 5_000;
+    private static final int ROWS_PER_CHANGE = 200;
+
+    private final FeatureServices services;
+    private final StoredMessages storedMessages;
+    private final Tables tables;
+    private final TaskMonitor cleanup;
+    private final long submitter = new SecureRandom().nextLong();
+    private final Map<EventLoop, ArchiveBatcher> batchers = new ConcurrentHashMap<>();
+
+    /** The offline copies that are being committed separately, by the log index of their messages. */
+    private final Map<Long, CompletionStage<?>> lateCopies = new ConcurrentHashMap<>();
+
+    private volatile Timers.@Nullable Timer timer;
+    private volatile boolean closed;
+
+    AccountArchiveStore(FeatureServices services, StoredMessages storedMessages) {
+        this.services = services;
+        this.storedMessages = storedMessages;
+        this.tables = services.cluster().tables();
+        this.cleanup = new TaskMonitor("archive-senders", services.registry());
+        cleanUpLater(CLEANUP_INTERVAL);
+    }
+
+    /** Returns whether this process has submitted the command of a notice. */
+    boolean isOwn(RoutingNotice notice) {
+        return notice.submitter() == submitter;
+    }
+
+    /**
+     * Submits a message with the next batch of the sender's event loop, on which it must be called.
+     *
+     * @param author the sender's account, if it archives the message
+     * @param recipient the recipient's account, if it archives the message
+     * @param onFailure runs on that loop if the commit fails, before the result completes
+     * @return a future that completes normally on that loop when the commit has succeeded or failed
+     * @throws StoreException if the store refuses the message
+     */
+    CompletableFuture<Void> submit(
+            Message message,
+            Endpoint sender,
+            @Nullable BareJid author,
+            @Nullable BareJid recipient,
+            Consumer<Throwable> onFailure) {
+        Change.Builder change = Change.of();
+        String offlineId = null;
+        Runnable release = null;
+        OfflineCopyStore copies = storedMessages.offlineCopies();
+        if (recipient != null && copies != null && !hasSessionFor(message, recipient)) {
+            String id = ArchiveIds.generate(services.timers().now().toEpochMilli());
+            release = copies.addTo(change, recipient, ArchiveIds.stamped(message, recipient, id));
+            offlineId = release == null ? null : id;
+        }
+        try {
+            write(message, sender, author, recipient, offlineId).addTo(change);
+        } catch (StoreException refused) {
+            if (release != null) {
+                release.run();
+            }
+            throw refused;
+        }
+        if (sender instanceof ClientSession session && session.isResumable()) {
+            SenderSequences.requireNew(
+                    change, session.address(), session.id(), SenderSequences.ACCOUNTS, session.sequenceNumber());
+        }
+        Change built = change.build();
+        Runnable afterCommit = release;
+        return batchers.computeIfAbsent(sender.loop(), loop -> new ArchiveBatcher(loop, tables::batch))
+                .add(() -> commit(built, sender, afterCommit), onFailure);
+    }
+
+    private boolean hasSessionFor(Message message, BareJid account) {
+        return RouteHooks.hasRecipient(message, services.cluster().directory().bindings(account.toString()));
+    }
+
+    /** @param offlineId the ID that the recipient's record must have, or null to let the store derive one */
+    private StoreWrite write(
+            Message message,
+            Endpoint sender,
+            @Nullable BareJid author,
+            @Nullable BareJid recipient,
+            @Nullable String offlineId) {
+        RoutingNotice notice = new RoutingNotice(
+                submitter,
+                sender.priority(),
+                recipient != null,
+                author != null,
+                sender instanceof ClientSession,
+                offlineId != null);
+        StoreWrite write = services.store().write().notice(RoutingNotice.TOPIC, notice.encode());
+        byte[] payload = ArchivePayload.encode(message);
+        List<ArchiveEntry> entries = new ArrayList<>(2);
+        if (recipient != null) {
+            ArchiveEntry entry =
+                    new ArchiveEntry(ArchiveName.messagesOf(recipient.toString()), String.valueOf(message.from()));
+            if (offlineId == null) {
+                entries.add(entry);
+            } else {
+                write.importRecord(entry, offlineId, Long.MAX_VALUE, payload);
+            }
+        }
+        if (author != null && !author.equals(recipient)) {
+            entries.add(new ArchiveEntry(ArchiveName.messagesOf(author.toString()), String.valueOf(message.to())));
+        }
+        return entries.isEmpty() ? write : write.append(entries, payload);
+    }
+
+    private CompletionStage<?> commit(Change change, Endpoint sender, @Nullable Runnable afterCommit) {
+        CompletionStage<Tables.Outcome> written;
+        try {
+            written = sender.commit(tables, change);
+        } catch (IllegalArgumentException tooLarge) {
+            written = CompletableFuture.failedFuture(tooLarge);
+        }
+        if (afterCommit != null) {
+            written = written.whenComplete((outcome, failed) -> afterCommit.run());
+        }
+        return written.thenCompose(outcome -> {
+            CompletionStage<?> copy = lateCopies.isEmpty() ? null : lateCopies.get(outcome.index());
+            return copy == null ? CompletableFuture.completedFuture(null) : copy.handle((done, failed) -> null);
+        });
+    }
+
+    /**
+     * Stores an offline copy of a message whose recipient turned out to have no session for it. The message is not
+     * acknowledged before that commit has ended. Runs on the apply thread.
+     */
+    void addOfflineCopy(long index, BareJid account, Message message) {
+        OfflineCopyStore copies = storedMessages.offlineCopies();
+        if (copies != null) {
+            CompletionStage<?> added = copies.add(account, message);
+            lateCopies.put(index, added);
+            added.whenComplete((done, failed) -> lateCopies.remove(index));
+        }
+    }
+
+    /** Deletes the messages that were in flight while their account was deleted, before its name can be reused. */
+    void deleteOrphans(BareJid account) {
+        cleanup.watch(services.store().write().deleteOwner(account.toString()).commit());
+        OfflineCopyStore copies = storedMessages.offlineCopies();
+        if (copies != null) {
+            copies.discard(account, (id, time) -> true);
+        }
+    }
+
+    private void cleanUpLater(Duration delay) {
+        if (!closed) {
+            timer = services.timers().after(delay, this::deleteEndedSenders);
+        }
+    }
+
+    /** Deletes the sequence numbers of sessions that have ended. Only the leader does this. */
+    private void deleteEndedSenders() {
+        if (tables.size(SENDERS) == 0 || services.cluster().status().role() != NodeRole.LEADER) {
+            cleanUpLater(CLEANUP_INTERVAL);
+            return;
+        }
+        List<String> ended = tables.rows(SENDERS).stream()
+                .map(Row::key)
+                .filter(key -> SenderSequences.hasEnded(key, services.cluster().directory()))
+                .limit(MAX_CLEANUP_ROWS)
+                .toList();
+        for (int from = 0; from < ended.size(); from += ROWS_PER_CHANGE) {
+            Change.Builder change = Change.of();
+            ended.subList(from, Math.min(ended.size(), from + ROWS_PER_CHANGE))
+                    .forEach(key -> change.delete(SENDERS, key));
+            cleanup.watch(tables.commit(change.build()));
+        }
+        cleanUpLater(ended.size() == MAX_CLEANUP_ROWS ? Duration.ofSeconds(1) : CLEANUP_INTERVAL);
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        Timers.Timer scheduled = timer;
+        if (scheduled != null) {
+            scheduled.cancel();
+        }
+    }
+}

@@ -1,0 +1,135 @@
+package org.trestle.xmpp.feature.mam;
+
+import io.micrometer.core.instrument.Counter;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.store.AppliedOperation;
+import org.trestle.store.ArchiveEntry;
+import org.trestle.store.StoreListener;
+import org.trestle.store.StoreOperation;
+import org.trestle.xmpp.archive.ArchiveIds;
+import org.trestle.xmpp.archive.ArchivePayload;
+import org.trestle.xmpp.feature.FeatureContext;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.route.LogMessage;
+import org.trestle.xmpp.route.RouteHooks;
+import org.trestle.xmpp.stanza.Message;
+
+/** Passes each archived message from the log to the router. It runs on the apply thread of every node. */
+final class ArchiveFeed implements StoreListener {
+    private final FeatureContext context;
+    private final AccountArchiveStore store;
+    private final Counter archived;
+
+    ArchiveFeed(FeatureContext context, AccountArchiveStore store) {
+        this.context = context;
+        this.store = store;
+        this.archived = context.services().registry().counter("xmpp.archive.messages");
+    }
+
+    @Override
+    public void applied(long index, List<AppliedOperation> operations) {
+        if (operations.size() < 2
+                || !(operations.get(0).operation() instanceof StoreOperation.Notice first)
+                || !first.topic().equals(RoutingNotice.TOPIC)) {
+            return;
+        }
+        RoutingNotice notice = RoutingNotice.decode(first.payload());
+        StoreOperation record = operations.get(1).operation();
+        Message message = ArchivePayload.decode(
+                record instanceof StoreOperation.Import imported
+                        ? imported.payload()
+                        : ((StoreOperation.Append) record).payload());
+        AppliedMessage applied =
+                new AppliedMessage(index, message, notice, store.isOwn(notice), operations, context.route());
+        boolean received = context.route().routeFromLog(applied);
+        if (applied.isSubmittedHere()) {
+            complete(applied, received);
+        }
+    }
+
+    /** Does the work that only one node may do for a message. */
+    private void complete(AppliedMessage applied, boolean received) {
+        archived.increment();
+        if (applied.notice.sender()) {
+            deleteIfOrphaned(accountOf(applied.message.from()));
+        }
+        BareJid recipient = applied.recipient();
+        if (recipient == null || deleteIfOrphaned(recipient)) {
+            return;
+        }
+        if (!received) {
+            store.addOfflineCopy(applied.index, recipient, applied.withArchiveId(recipient));
+        }
+        context.storedMessages().stored(recipient, applied.message, !received || applied.isStoredOffline());
+    }
+
+    private boolean deleteIfOrphaned(@Nullable BareJid account) {
+        if (account == null || context.services().accounts().exists(account.toString())) {
+            return false;
+        }
+        store.deleteOrphans(account);
+        return true;
+    }
+
+    private static @Nullable BareJid accountOf(@Nullable Jid address) {
+        return address != null && address.bare() instanceof BareJid account ? account : null;
+    }
+
+    private record AppliedMessage(
+            long index,
+            Message message,
+            RoutingNotice notice,
+            boolean isSubmittedHere,
+            List<AppliedOperation> operations,
+            RouteHooks hooks)
+            implements LogMessage {
+
+        @Override
+        public Priority senderPriority() {
+            return notice.priority();
+        }
+
+        @Override
+        public @Nullable BareJid recipient() {
+            return notice.recipient() ? accountOf(message.to()) : null;
+        }
+
+        @Override
+        public boolean hasSentCarbons() {
+            return notice.sentCarbons();
+        }
+
+        @Override
+        public boolean isStoredOffline() {
+            return notice.storedOffline();
+        }
+
+        @Override
+        public Message withArchiveId(BareJid account) {
+            // The router has sanitized the message only for its recipient.
+            Message clean = account.equals(recipient()) ? message : hooks.sanitized(message, account);
+            String id = idIn(account.toString());
+            return id == null ? clean : ArchiveIds.stamped(clean, account, id);
+        }
+
+        private @Nullable String idIn(String owner) {
+            for (AppliedOperation applied : operations) {
+                if (applied.operation() instanceof StoreOperation.Import imported
+                        && imported.entry().archive().owner().equals(owner)) {
+                    return imported.id();
+                }
+                if (applied.operation() instanceof StoreOperation.Append append) {
+                    for (ArchiveEntry entry : append.entries()) {
+                        if (entry.archive().owner().equals(owner)) {
+                            return applied.id(entry.archive());
+                        }
+                    }
+                }
+            }
+            return null;
+        }
+    }
+}

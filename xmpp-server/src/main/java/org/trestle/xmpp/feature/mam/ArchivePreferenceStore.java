@@ -1,0 +1,112 @@
+package org.trestle.xmpp.feature.mam;
+
+import java.io.DataInputStream;
+import java.io.DataOutputStream;
+import java.io.IOException;
+import java.util.LinkedHashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.cluster.api.ByteFormat;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.UnreadableException;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.feature.FeatureServices;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.policy.Setting;
+
+/** Stores the archiving preferences of accounts, and reads the operator's setting for the cluster. Thread-safe. */
+final class ArchivePreferenceStore {
+    private static final String TABLE = Accounts.DATA_TABLE_PREFIX + "archive-preferences";
+    private static final ByteFormat FORMAT = new ByteFormat(1);
+
+    /** The cache of decoded rows is emptied when their encoded size exceeds this limit. */
+    private static final long MAX_CACHED_BYTES = 1 << 20;
+
+    private static final int CACHE_ENTRY_BYTES = 64;
+
+    /** Preferences that cannot be read may have forbidden archiving. */
+    private static final ArchivePreferences UNREADABLE =
+            new ArchivePreferences(ArchivePreferences.Mode.NEVER, Set.of(), Set.of());
+
+    private record Cached(long version, ArchivePreferences preferences) {}
+
+    private final Tables tables;
+    private final Map<String, Cached> cache = new ConcurrentHashMap<>();
+    private final AtomicLong cachedBytes = new AtomicLong();
+
+    ArchivePreferenceStore(FeatureServices services) {
+        this.tables = services.cluster().tables();
+    }
+
+    boolean isTurnedOff() {
+        return Setting.ARCHIVES_OFF.get(tables) != null;
+    }
+
+    ArchivePreferences of(BareJid account) {
+        Row row = tables.get(TABLE, account.toString());
+        if (row == null) {
+            return ArchivePreferences.DEFAULT;
+        }
+        Cached cached = cache.get(row.key());
+        if (cached == null || cached.version != row.version()) {
+            cached = new Cached(row.version(), decode(row.value()));
+            if (cachedBytes.addAndGet((long) row.value().length + CACHE_ENTRY_BYTES) > MAX_CACHED_BYTES) {
+                cachedBytes.set(0);
+                cache.clear();
+            }
+            cache.put(row.key(), cached);
+        }
+        return cached.preferences;
+    }
+
+    /** Commits preferences, and completes when the other nodes apply them to the messages that they route. */
+    CompletionStage<?> put(BareJid account, ArchivePreferences preferences, Endpoint requester) {
+        Change.Builder change = Change.of();
+        if (preferences.equals(ArchivePreferences.DEFAULT)) {
+            change.delete(TABLE, account.toString());
+        } else {
+            change.put(TABLE, account.toString(), encode(preferences));
+        }
+        return requester.commit(tables, change.build()).thenCompose(outcome -> tables.awaitAppliedEverywhere());
+    }
+
+    private static byte[] encode(ArchivePreferences preferences) {
+        return FORMAT.write(out -> {
+            out.writeUTF(preferences.mode().text());
+            write(out, preferences.always());
+            write(out, preferences.never());
+        });
+    }
+
+    private static void write(DataOutputStream out, Set<String> jids) throws IOException {
+        out.writeInt(jids.size());
+        for (String jid : jids) {
+            out.writeUTF(jid);
+        }
+    }
+
+    private static ArchivePreferences decode(byte[] row) {
+        try {
+            return FORMAT.read(row, in -> {
+                ArchivePreferences.Mode mode = ArchivePreferences.Mode.of(in.readUTF());
+                return mode == null ? UNREADABLE : new ArchivePreferences(mode, read(in), read(in));
+            });
+        } catch (UnreadableException unreadable) {
+            return UNREADABLE;
+        }
+    }
+
+    private static Set<String> read(DataInputStream in) throws IOException {
+        Set<String> jids = new LinkedHashSet<>();
+        for (int left = in.readInt(); left > 0; left--) {
+            jids.add(in.readUTF());
+        }
+        return jids;
+    }
+}

@@ -1,0 +1,210 @@
+package org.trestle.xmpp.feature.mam;
+
+import io.micrometer.core.instrument.Counter;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiPredicate;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Binding;
+import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchivePage;
+import org.trestle.store.ArchiveQuery;
+import org.trestle.store.ArchiveRecord;
+import org.trestle.xmpp.archive.ArchivePayload;
+import org.trestle.xmpp.archive.ArchiveRequest;
+import org.trestle.xmpp.archive.ArchiveResults;
+import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
+import org.trestle.xmpp.feature.AccountTaskQueue;
+import org.trestle.xmpp.feature.AccountsOnlyIqHandler;
+import org.trestle.xmpp.feature.FeatureContext;
+import org.trestle.xmpp.feature.FeatureServices;
+import org.trestle.xmpp.feature.IqHandler;
+import org.trestle.xmpp.feature.IqRequest;
+import org.trestle.xmpp.feature.OfflineCopyStore;
+import org.trestle.xmpp.feature.StoredMessages;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.policy.CommitErrors;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaError;
+import org.trestle.xmpp.stanza.StanzaErrorException;
+import org.trestle.xmpp.xml.Element;
+
+/**
+ * Answers an account's requests for its archive and its preferences. Each node runs one read per account at a time, and
+ * stops reading from a client that has many requests waiting.
+ */
+final class ArchiveRequestHandler implements StoredMessages.Archives {
+    /** Handles a request from a session whose account has an archive. */
+    interface SessionHandler {
+        void handle(IqRequest request, ClientSession session) throws StanzaErrorException;
+    }
+
+    private final FeatureServices services;
+    private final StoredMessages storedMessages;
+    private final ArchivePolicy policy;
+    private final ArchivePreferenceStore preferences;
+    private final AccountTaskQueue reads = new AccountTaskQueue();
+    private final Counter queries;
+
+    ArchiveRequestHandler(FeatureContext context, ArchivePolicy policy, ArchivePreferenceStore preferences) {
+        this.services = context.services();
+        this.storedMessages = context.storedMessages();
+        this.policy = policy;
+        this.preferences = preferences;
+        this.queries = services.registry().counter("xmpp.archive.queries");
+    }
+
+    /** Wraps a handler, and refuses the requests of accounts that have no archive. */
+    IqHandler forOwner(SessionHandler handler) {
+        return request -> {
+            ClientSession session = sessionOf(request);
+            if (!policy.isEnabled() || session == null) {
+                request.refuse(StanzaError.of(StanzaError.Condition.SERVICE_UNAVAILABLE));
+            } else if (!policy.hasArchive(session.address().bareJid())) {
+                request.refuse(AccountsOnlyIqHandler.REFUSAL);
+            } else {
+                try {
+                    handler.handle(request, session);
+                } catch (StanzaErrorException refused) {
+                    request.refuse(refused.error());
+                }
+            }
+        };
+    }
+
+    private @Nullable ClientSession sessionOf(IqRequest request) {
+        Binding binding = request.iq().from() instanceof FullJid jid
+                ? services.cluster().directory().binding(jid.bareJid().toString(), jid.resource())
+                : null;
+        return binding != null && services.endpoints().get(binding.session()) instanceof ClientSession session
+                ? session
+                : null;
+    }
+
+    void query(IqRequest request, ClientSession session) throws StanzaErrorException {
+        BareJid account = session.address().bareJid();
+        ArchiveRequest parsed = ArchiveRequest.parse(request.element(), ArchiveName.messagesOf(account.toString()));
+        ArchiveQuery query = parsed.query();
+        queries.increment();
+        if (parsed.index() == 0 && isCatchUp(query)) {
+            // This is done at once, because clients send their initial presence without waiting for the results.
+            discardOfflineCopies(account, (id, time) -> time.toEpochMilli() >= query.start());
+        }
+        read(
+                request,
+                session,
+                () -> parsed.read(services.store()).thenApply(page -> {
+                    discardOfflineCopies(account, page);
+                    return ArchiveResults.of(request.iq(), parsed, page, ArchiveRequestHandler::decode);
+                }));
+    }
+
+    /** Returns whether the client is reading all conversations from some point up to the present. */
+    private static boolean isCatchUp(ArchiveQuery query) {
+        return query.max() > 0
+                && !query.fromEnd()
+                && query.peer() == null
+                && query.end() == Long.MAX_VALUE
+                && query.beforeId() == null
+                && query.ids().isEmpty();
+    }
+
+    private void discardOfflineCopies(BareJid account, ArchivePage page) {
+        Set<String> ids = page.records().stream().map(ArchiveRecord::id).collect(Collectors.toSet());
+        discardOfflineCopies(account, (id, time) -> ids.contains(id));
+    }
+
+    private void discardOfflineCopies(BareJid account, BiPredicate<String, Instant> filter) {
+        OfflineCopyStore copies = storedMessages.offlineCopies();
+        if (copies != null) {
+            copies.discard(account, filter);
+        }
+    }
+
+    /** Returns null for a record that this release cannot read, so that it does not block the rest of the archive. */
+    private static @Nullable Message decode(ArchiveRecord record) {
+        try {
+            return ArchivePayload.decode(record.payload());
+        } catch (IllegalArgumentException unreadable) {
+            return null;
+        }
+    }
+
+    void metadata(IqRequest request, ClientSession session) {
+        read(
+                request,
+                session,
+                () -> metadata(session.address().bareJid())
+                        .thenApply(metadata -> List.of(request.iq().result(metadata))));
+    }
+
+    /** Runs a read after the account's earlier ones, and sends its stanzas, of which the last is the IQ result. */
+    private void read(IqRequest request, ClientSession session, Supplier<CompletionStage<List<Stanza>>> read) {
+        CompletionStage<Void> answered = reads.submit(session.address().bareJid(), () -> {
+            CompletableFuture<Void> sent = new CompletableFuture<>();
+            if (session.isClosed()) {
+                request.refuse(StanzaError.of(StanzaError.Condition.SERVICE_UNAVAILABLE));
+                return CompletableFuture.completedFuture(null);
+            }
+            read.get()
+                    .whenComplete((stanzas, failed) -> session.runLater(() -> {
+                        sent.complete(null);
+                        if (failed == null) {
+                            send(request, session, stanzas);
+                        } else {
+                            request.refuse(ArchiveResults.error(failed));
+                        }
+                    }));
+            return sent;
+        });
+        session.deferAckUntil(answered);
+        if (request.iq().type() == Iq.Type.GET) {
+            session.pending(request.iq(), answered); // The dispatcher does this for requests of type set.
+        }
+    }
+
+    private static void send(IqRequest request, ClientSession session, List<Stanza> stanzas) {
+        for (Stanza result : stanzas.subList(0, stanzas.size() - 1)) {
+            // Results are flagged as copies, so that they are not rerouted if the session ends.
+            session.deliver(result, null, true, null, StanzaOrigin.none());
+        }
+        request.reply().accept(stanzas.get(stanzas.size() - 1));
+    }
+
+    void getPreferences(IqRequest request, ClientSession session) {
+        request.answer(preferences.of(session.address().bareJid()).element());
+    }
+
+    void setPreferences(IqRequest request, ClientSession session) throws StanzaErrorException {
+        ArchivePreferences wanted = ArchivePreferences.parse(request.element());
+        session.deferAckUntil(preferences
+                .put(session.address().bareJid(), wanted, session)
+                .whenComplete((done, failed) -> {
+                    if (failed == null) {
+                        request.answer(wanted.element());
+                    } else if (!session.willResend()) {
+                        request.refuse(
+                                CommitErrors.error(failed, "the cluster did not commit the preferences; try again"));
+                    }
+                }));
+    }
+
+    @Override
+    public boolean hasArchive(BareJid account) {
+        return policy.hasArchive(account);
+    }
+
+    @Override
+    public CompletionStage<Element> metadata(BareJid account) {
+        return ArchiveResults.metadata(services.store(), ArchiveName.messagesOf(account.toString()));
+    }
+}

@@ -1,0 +1,56 @@
+package org.trestle.xmpp.feature.mam;
+
+import java.nio.ByteBuffer;
+import org.trestle.cluster.budget.Priority;
+
+/**
+ * What the nodes need, besides the record, to deliver an archived message. It is the first operation of the message's
+ * command, and is not stored.
+ *
+ * @param submitter identifies the process that submitted the message, so that it ignores entries from before a restart
+ * @param recipient whether the recipient archives the message, and gets it from the log
+ * @param sender whether the sender archives the message
+ * @param sentCarbons whether the sender is a client of this server
+ * @param storedOffline whether the same command stores an offline copy
+ */
+record RoutingNotice(
+        long submitter,
+        Priority priority,
+        boolean recipient,
+        boolean sender,
+        boolean sentCarbons,
+        boolean storedOffline) {
+    static final String TOPIC = "chat";
+
+    private static final int RECIPIENT = 1;
+    private static final int SENDER = 2;
+    private static final int SENT_CARBONS = 4;
+    private static final int STORED_OFFLINE = 8;
+    private static final int FROM_ACCOUNT = 16;
+    private static final int FROM_RESERVED = 32;
+
+    byte[] encode() {
+        int flags = (recipient ? RECIPIENT : 0)
+                | (sender ? SENDER : 0)
+                | (sentCarbons ? SENT_CARBONS : 0)
+                | (storedOffline ? STORED_OFFLINE : 0)
+                | (priority == Priority.ACCOUNT ? FROM_ACCOUNT : 0)
+                | (priority == Priority.RESERVED ? FROM_RESERVED : 0);
+        return ByteBuffer.allocate(1 + Long.BYTES)
+                .put((byte) flags)
+                .putLong(submitter)
+                .array();
+    }
+
+    static RoutingNotice decode(byte[] payload) {
+        int flags = payload[0];
+        Priority other = (flags & FROM_RESERVED) != 0 ? Priority.RESERVED : Priority.ANONYMOUS;
+        return new RoutingNotice(
+                ByteBuffer.wrap(payload).getLong(1),
+                (flags & FROM_ACCOUNT) != 0 ? Priority.ACCOUNT : other,
+                (flags & RECIPIENT) != 0,
+                (flags & SENDER) != 0,
+                (flags & SENT_CARBONS) != 0,
+                (flags & STORED_OFFLINE) != 0);
+    }
+}

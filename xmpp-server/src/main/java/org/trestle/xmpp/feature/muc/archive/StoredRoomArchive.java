@@ -1,0 +1,127 @@
+package org.trestle.xmpp.feature.muc.archive;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.UnreadableException;
+import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchivePage;
+import org.trestle.store.ArchiveQuery;
+import org.trestle.store.ArchiveRecord;
+import org.trestle.store.StoreException;
+import org.trestle.xmpp.archive.ArchiveRequest;
+import org.trestle.xmpp.archive.ArchiveResults;
+import org.trestle.xmpp.feature.muc.model.ArchivedMessage;
+import org.trestle.xmpp.feature.muc.model.HistoryEntry;
+import org.trestle.xmpp.feature.muc.model.RoomException;
+import org.trestle.xmpp.feature.muc.protocol.RoomQuery;
+import org.trestle.xmpp.feature.muc.store.RoomArchive;
+import org.trestle.xmpp.feature.muc.store.RoomHistory;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaErrorException;
+
+/** The archive of one room in the store, as one reader may see it. */
+final class StoredRoomArchive {
+    /** A filter by real JID reads at most this many pages without a match, because the store indexes occupant JIDs. */
+    private static final int MAX_SCANNED_PAGES = 20;
+
+    private final RoomQuery query;
+    private final RoomArchive archive;
+    private final RoomQuery.Reader reader;
+    private final ArchiveName name;
+
+    /** @throws RoomException if the requester may not read the archive */
+    StoredRoomArchive(RoomQuery query) throws RoomException {
+        this.query = query;
+        this.archive = query.archive();
+        this.reader = query.reader();
+        this.name = RoomArchive.nameOf(query.room().toString(), reader.room());
+    }
+
+    CompletionStage<List<Stanza>> metadata() {
+        return archive.importHistory(reader.live(), reader.room())
+                .thenCompose(imported -> ArchiveResults.metadata(archive.store(), name))
+                .thenApply(metadata -> List.of(query.iq().result(metadata)));
+    }
+
+    CompletionStage<List<Stanza>> results() throws RoomException {
+        ArchiveRequest request;
+        try {
+            request = ArchiveRequest.parse(query.request(), name);
+        } catch (StanzaErrorException refused) {
+            throw new RoomException(refused.error());
+        }
+        String peer = request.query().peer();
+        Jid with = peer == null ? null : Jid.of(peer);
+        Iq iq = query.iq();
+        return archive.importHistory(reader.live(), reader.room())
+                .thenCompose(imported -> with == null || with.bare().equals(query.room())
+                        ? request.read(archive.store())
+                        : scan(request.query(), with, null, MAX_SCANNED_PAGES))
+                .thenApply(page -> ArchiveResults.of(iq, request, page, this::message));
+    }
+
+    /**
+     * Reads the messages that a user has sent, as far as the reader may see the real JIDs.
+     *
+     * @param position the last record of the previous page, in the direction of paging
+     */
+    private CompletionStage<ArchivePage> scan(ArchiveQuery wanted, Jid sender, @Nullable String position, int pages) {
+        boolean backwards = wanted.fromEnd();
+        ArchiveQuery all = ArchiveRequest.builderOf(wanted)
+                .peer(null)
+                .pageAfter(position == null || backwards ? wanted.pageAfter() : position)
+                .pageBefore(position == null || !backwards ? wanted.pageBefore() : position)
+                .max(ArchiveQuery.MAX_RECORDS)
+                .counted(false)
+                .build();
+        return archive.store().query(all).thenCompose(page -> {
+            List<ArchiveRecord> read = page.records();
+            List<ArchiveRecord> matches =
+                    read.stream().filter(each -> isFrom(each, sender)).toList();
+            if (!matches.isEmpty() || page.complete()) {
+                int size = Math.min(matches.size(), wanted.max());
+                return CompletableFuture.completedFuture(new ArchivePage(
+                        backwards ? matches.subList(matches.size() - size, matches.size()) : matches.subList(0, size),
+                        page.complete() && size == matches.size(),
+                        ArchivePage.NOT_COUNTED));
+            }
+            if (pages == 1) {
+                throw new StoreException(
+                        StoreException.Reason.QUOTA,
+                        "too many messages to search by real JID; add start and end, or filter by occupant JID");
+            }
+            return scan(
+                    wanted, sender, read.get(backwards ? 0 : read.size() - 1).id(), pages - 1);
+        });
+    }
+
+    private boolean isFrom(ArchiveRecord record, Jid wanted) {
+        ArchivedMessage message = decode(record);
+        Jid sender = message == null ? null : message.sender();
+        return sender != null && (wanted.equals(sender) || wanted.equals(sender.bare()));
+    }
+
+    private @Nullable Message message(ArchiveRecord record) {
+        ArchivedMessage message = decode(record);
+        return message == null ? null : message.message();
+    }
+
+    /** Returns null for a record that this release cannot read, so that it does not block the rest of the archive. */
+    private @Nullable ArchivedMessage decode(ArchiveRecord record) {
+        try {
+            return RoomHistory.archived(
+                    reader.live(),
+                    reader.room(),
+                    record.id(),
+                    HistoryEntry.decode(record.payload()),
+                    reader.moderates());
+        } catch (UnreadableException unreadable) {
+            return null;
+        }
+    }
+}

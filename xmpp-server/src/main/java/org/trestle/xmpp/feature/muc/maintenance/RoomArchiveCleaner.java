@@ -1,0 +1,104 @@
+package org.trestle.xmpp.feature.muc.maintenance;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.store.ArchiveName;
+import org.trestle.store.StoreWrite;
+import org.trestle.xmpp.feature.FeatureServices;
+import org.trestle.xmpp.feature.muc.model.Room;
+import org.trestle.xmpp.feature.muc.store.RoomArchive;
+import org.trestle.xmpp.feature.muc.store.RoomStore;
+import org.trestle.xmpp.jid.BareJid;
+
+/**
+ * Deletes the archives of rooms that have ended, whatever ended them. Every node does so, so that no single failure
+ * leaves an archive behind. The deletion follows after a delay, and so also covers messages that were in flight.
+ */
+public final class RoomArchiveCleaner {
+    private static final Duration DELAY = Duration.ofSeconds(1);
+    private static final int MAX_BATCH_ARCHIVES = 200;
+
+    private final FeatureServices services;
+    private final RoomStore rooms;
+    private final TaskMonitor monitor;
+    private final Set<ArchiveName> ended = ConcurrentHashMap.newKeySet();
+    private final AtomicBoolean scheduled = new AtomicBoolean();
+    private volatile boolean closed;
+
+    public RoomArchiveCleaner(FeatureServices services, RoomStore rooms) {
+        this.services = services;
+        this.rooms = rooms;
+        this.monitor = new TaskMonitor("room-archive-cleanup", services.registry());
+    }
+
+    public Subscription start() {
+        Subscription watch = services.cluster().tables().watch(RoomStore.ROOMS, this::onRoomChanged);
+        return () -> {
+            closed = true;
+            watch.close();
+        };
+    }
+
+    private void onRoomChanged(@Nullable Row before, @Nullable Row after) {
+        if (before == null || !services.store().isAvailable()) {
+            return;
+        }
+        BareJid address = BareJid.of(before.key());
+        if (rooms.hasRules(address.domain())) {
+            return;
+        }
+        Room previous = Room.decode(before);
+        Room current = after == null ? null : rooms.at(address).room();
+        // A rollback can replace a room with an earlier one at the same address.
+        if (current == null || !current.salt().equals(previous.salt())) {
+            rooms.archive().forgetImport(address);
+            ended.add(RoomArchive.nameOf(before.key(), previous));
+            schedule(DELAY);
+        }
+    }
+
+    private void schedule(Duration delay) {
+        if (!closed && !ended.isEmpty() && scheduled.compareAndSet(false, true)) {
+            services.timers().after(delay, this::delete);
+        }
+    }
+
+    private void delete() {
+        // A node that is not serving may be replaying the end of a room that has been restored since.
+        if (!services.cluster().serving()) {
+            next(DELAY);
+            return;
+        }
+        ended.removeIf(archive -> exists(archive) || !services.store().isAvailable());
+        List<ArchiveName> batch = ended.stream().limit(MAX_BATCH_ARCHIVES).toList();
+        if (batch.isEmpty()) {
+            next(DELAY);
+            return;
+        }
+        StoreWrite write = services.store().write();
+        batch.forEach(archive -> write.trim(archive, Long.MAX_VALUE));
+        monitor.watch(write.commit()).whenComplete((outcome, failed) -> {
+            if (failed == null) {
+                batch.forEach(ended::remove);
+            }
+            next(failed == null && batch.size() == MAX_BATCH_ARCHIVES ? Duration.ZERO : DELAY);
+        });
+    }
+
+    private void next(Duration delay) {
+        scheduled.set(false);
+        schedule(delay);
+    }
+
+    private boolean exists(ArchiveName archive) {
+        Row row = services.cluster().tables().get(RoomStore.ROOMS, archive.owner());
+        return row != null && RoomArchive.nameOf(row.key(), Room.decode(row)).equals(archive);
+    }
+}

@@ -1,0 +1,182 @@
+package org.trestle.xmpp.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertNull;
+import static org.trestle.xmpp.server.RoomFixture.assertHas;
+import static org.trestle.xmpp.server.RoomFixture.reads;
+import static org.trestle.xmpp.server.RoomFixture.sends;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.policy.Setting;
+import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Presence;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
+
+/** Tests the delivery of archived messages from the log: their order, calls, and failovers. */
+final class ArchiveDeliveryTest extends ArchiveFixture {
+    private static final String CALL = "xmlns='urn:xmpp:jingle-message:0' id='call'";
+    private static final String NO_STORE = "<no-store xmlns='urn:xmpp:hints'/>";
+
+    @Test
+    void concurrentSendersAreDeliveredInTheOrderOfTheArchive() throws Exception {
+        Peer phone = device(alice, 2, "phone", 0, false);
+        for (int i = 0; i < 100; i++) {
+            alice.chat(bob.jid, "a" + i);
+            phone.chat(Jid.of(BOB), "b" + i);
+        }
+        List<String> delivered = new ArrayList<>();
+        while (delivered.size() < 200) {
+            delivered.add(idBy(BOB, bob.expect()));
+        }
+        assertEquals(delivered, archivedIds(bob));
+    }
+
+    @Test
+    void laterStanzasWaitUntilTheRecipientsNodeHasAppliedTheMessage() throws Exception {
+        enabled(alice);
+        cluster.log().lag(cluster.node(1).id, true);
+        alice.chat(bob.jid, "archived");
+        chat(alice, bob.jid.toString(), "<body>direct</body>" + NO_STORE);
+        alice.send(Presence.of(Presence.Type.AVAILABLE, null, bob.jid)).chat(bob.jid, "archived too");
+        cluster.settleAll();
+        assertNull(bob.next());
+        assertEquals(1, alice.handled());
+
+        cluster.log().lag(cluster.node(1).id, false);
+        bob.expectMessage("archived");
+        bob.expectMessage("direct");
+        bob.expectPresence(Presence.Type.AVAILABLE, alice.jid);
+        bob.expectMessage("archived too");
+        assertEquals(4, await(alice.safe()));
+    }
+
+    @Test
+    void theEndOfASessionDoesNotOvertakeItsMessages() throws Exception {
+        alice.send(Presence.of(Presence.Type.AVAILABLE, null, bob.jid));
+        bob.expectPresence(Presence.Type.AVAILABLE, alice.jid);
+        cluster.log().stall(cluster.node(0).id);
+        alice.chat(bob.jid, "first");
+        chat(alice, bob.jid.toString(), "<body>last</body>" + NO_STORE).closeStream();
+        cluster.settleAll();
+        cluster.log().release(cluster.node(0).id);
+        bob.expectMessage("first");
+        reads(bob, "last");
+    }
+
+    @Test
+    void aMessageIsAcknowledgedOnlyAfterItsCommitAndAFailureIsReported() throws Exception {
+        enabled(alice);
+        cluster.log().stall(cluster.node(0).id);
+        CompletableFuture<Integer> acknowledged = alice.chat(bob.jid, "pending").safe();
+        cluster.settleAll();
+        assertFalse(acknowledged.isDone());
+        assertNull(bob.next());
+
+        cluster.log().timeOut(cluster.node(0).id);
+        alice.expectError(Condition.RESOURCE_CONSTRAINT, bob.jid.toString());
+        cluster.log().release(cluster.node(0).id);
+    }
+
+    @Test
+    void aMessageThatIsResentAfterAFailoverIsArchivedAndDeliveredOnce() throws Exception {
+        String id = enabled(alice);
+        cluster.settle();
+        cluster.node(0).barriersBlocked = true;
+        alice.chat(bob.jid, "1");
+        bob.expectMessage("1");
+        loseNode(0);
+
+        Peer resumed = resumed(alice, 2, id, 0, 0);
+        resumed.chat(bob.jid, "1").chat(bob.jid, "2");
+        bob.expectMessage("2");
+        assertEquals("12.", found(bob, ""));
+        assertEquals("12.", found(resumed, ""));
+
+        resumed.closeStream();
+        cluster.settle();
+        assertEquals(1, cluster.node(1).tables.size("archive-senders"));
+        cluster.node(1).leads = true;
+        cluster.timers.advance(Duration.ofSeconds(31));
+        assertEquals(0, cluster.node(1).tables.size("archive-senders"));
+    }
+
+    @Test
+    void theStandbySuppliesWhatTheRecipientsNodeNeverApplied() throws Exception {
+        String id = enabled(bob);
+        alice.chat(bob.jid, "1");
+        bob.expectMessage("1");
+        cluster.settle();
+        cluster.kill(cluster.node(1));
+        alice.chat(bob.jid, "2").expectNothing();
+        cluster.declareLost(cluster.node(1));
+        alice.chat(bob.jid, "3").expectNothing();
+
+        Peer resumed = resumed(bob, 0, id, 1, 0);
+        alice.chat(bob.jid, "4");
+        assertEquals(List.of("2", "3", "4"), List.of(resumed.expectBody(), resumed.expectBody(), resumed.expectBody()));
+        assertEquals("1234.", found(resumed, ""));
+        assertEquals(0, cluster.node(0).tables.size(OFFLINE));
+    }
+
+    @Test
+    void aMessageForASessionThatEndsWithItsNodeIsStoredOffline() throws Exception {
+        alice.chat(bob.jid, "received");
+        bob.expectMessage("received");
+        cluster.settle();
+        cluster.timers.advance(Duration.ofMillis(100));
+        cluster.settle();
+        cluster.kill(cluster.node(1));
+        alice.chat(bob.jid, "in flight").expectNothing();
+        cluster.declareLost(cluster.node(1));
+        cluster.settle();
+
+        Peer again = cluster.node(2).client("bob", "b").available(0);
+        String id = idBy(BOB, again.expectMessage("in flight"));
+        assertEquals(id, archivedIds(again).get(1));
+    }
+
+    @Test
+    void aMessageWhoseRecipientLeavesBeforeTheCommitIsStoredOffline() throws Exception {
+        cluster.log().stall(cluster.node(0).id);
+        alice.chat(bob.jid, "late");
+        cluster.settleAll();
+        bobLeaves();
+        cluster.log().release(cluster.node(0).id);
+        alice.expectNothing();
+
+        Peer again = cluster.node(2).client("bob", "b").available(0);
+        assertEquals(List.of(idBy(BOB, again.expectMessage("late"))), archivedIds(again));
+    }
+
+    @Test
+    void aProposalRingsEveryDeviceUntilOneAnswers() throws Exception {
+        Peer phone = device(bob, 2, "phone", -1, true).nonza("inactive");
+        sends(alice, Message.Type.NORMAL, BOB, "<propose " + CALL + "/>");
+        Stanza proposal = phone.expect();
+        assertEquals(alice.jid, proposal.from());
+        assertEquals(idBy(BOB, proposal), idBy(BOB, bob.expect()));
+
+        sends(bob, Message.Type.NORMAL, alice.jid.toString(), "<proceed " + CALL + "/>");
+        assertHas("<proceed ", alice.expect());
+        assertHas("<proceed ", reads(phone, "<sent "));
+        assertEquals(2, archivedIds(phone).size());
+    }
+
+    @Test
+    void aProposalRingsEveryDeviceWithoutArchivesToo() throws Exception {
+        await(Setting.ARCHIVES_OFF.set(cluster.node(0).tables, true));
+        Peer phone = device(bob, 2, "phone", -1, true);
+        sends(alice, Message.Type.NORMAL, BOB, "<propose " + CALL + "/>");
+        assertEquals(alice.jid, phone.expect().from());
+        assertHas("<propose ", bob.expect());
+        sends(bob, Message.Type.NORMAL, alice.jid.toString(), "<reject " + CALL + "/>");
+        assertHas("<sent ", phone.expect());
+    }
+}
