@@ -15,6 +15,14 @@ public interface NodeRpc {
     CompletionStage<byte[]> call(NodeId node, String subject, byte[] request);
 
     /**
+     * Like {@link #call}, for large transfers. The request uses a connection of its own, so that neither Raft, the bus
+     * nor other calls queue behind it, and it may take up to 20 seconds.
+     */
+    default CompletionStage<byte[]> callBulk(NodeId node, String subject, byte[] request) {
+        return call(node, subject, request);
+    }
+
+    /**
      * Registers the handler for a subject. It is called on an event loop, also while this node has no quorum, and must
      * not block.
      */

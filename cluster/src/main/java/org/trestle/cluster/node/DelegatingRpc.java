@@ -21,6 +21,7 @@ final class DelegatingRpc implements NodeRpc {
     private static final String PREFIX = "node-";
 
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
+    private static final Duration BULK_TIMEOUT = Duration.ofSeconds(20);
 
     private final Map<String, Function<byte[], CompletionStage<byte[]>>> handlers = new ConcurrentHashMap<>();
     private volatile @Nullable PeerTransport current;
@@ -34,11 +35,20 @@ final class DelegatingRpc implements NodeRpc {
 
     @Override
     public CompletionStage<byte[]> call(NodeId node, String subject, byte[] request) {
+        return send(transport -> transport.request(node, PREFIX + subject, request, TIMEOUT));
+    }
+
+    @Override
+    public CompletionStage<byte[]> callBulk(NodeId node, String subject, byte[] request) {
+        return send(transport -> transport.requestBulk(node, PREFIX + subject, request, BULK_TIMEOUT));
+    }
+
+    private CompletionStage<byte[]> send(Function<PeerTransport, CompletionStage<byte[]>> request) {
         PeerTransport transport = current;
         return transport == null
                 ? CompletableFuture.failedFuture(
                         new ClusterUnavailableException("this node is joining or leaving a cluster"))
-                : transport.request(node, PREFIX + subject, request, TIMEOUT);
+                : request.apply(transport);
     }
 
     @Override

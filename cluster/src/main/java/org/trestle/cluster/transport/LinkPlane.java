@@ -60,8 +60,13 @@ final class LinkPlane implements PeerTransport {
 
     /** Opens the missing links to these peers, and closes the one-way links to all others. */
     void update(List<Peer> peers) {
-        peers.forEach(peer -> requestLinks.computeIfAbsent(peer.node(), fresh -> dial(peer)));
+        peers.forEach(this::openRequestLink);
         loops.forEach(loop -> loop.loop().execute(() -> loop.update(peers)));
+    }
+
+    /** Opens the request link to a peer, unless it exists. */
+    void openRequestLink(Peer peer) {
+        requestLinks.computeIfAbsent(peer.node(), fresh -> dial(peer));
     }
 
     private RequestLink dial(Peer peer) {

@@ -13,6 +13,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import java.util.function.BiFunction;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
@@ -31,6 +32,9 @@ public final class NettyTransport implements PeerTransport {
     private final PortListener listener;
     private final Object addressBookLock = new Object();
     private final LinkPlane data;
+
+    /** Has only request links, which are opened by the first large transfer to each peer. */
+    private final LinkPlane bulk;
 
     /** The data plane, followed by the control plane if there is one. */
     private final List<LinkPlane> planes;
@@ -60,10 +64,14 @@ public final class NettyTransport implements PeerTransport {
         joinAdmission = new JoiningNodeAdmission(timers, limits);
         listener = new PortListener(context, accepted, joinAdmission);
         data = new LinkPlane(this, context, context.dataLoops);
+        bulk = new LinkPlane(this, context, List.of(context.dataLoops.get(context.dataLoops.size() - 1)));
         planes = threads == null
                 ? List.of(data)
                 : List.of(data, new LinkPlane(this, context, List.of(threads.control())));
-        context.onInboundLink = node -> planes.forEach(plane -> plane.redial(node));
+        context.onInboundLink = node -> {
+            planes.forEach(plane -> plane.redial(node));
+            bulk.redial(node);
+        };
     }
 
     /** Opens the cluster port. Fails with an {@link java.io.IOException} that names the port and says what to do. */
@@ -116,7 +124,9 @@ public final class NettyTransport implements PeerTransport {
         accepted.closeAll();
         context.lookup.close();
         context.meters.close();
-        CompletableFuture<?>[] done = planes.stream().map(LinkPlane::settled).toArray(CompletableFuture<?>[]::new);
+        CompletableFuture<?>[] done = Stream.concat(planes.stream(), Stream.of(bulk))
+                .map(LinkPlane::settled)
+                .toArray(CompletableFuture<?>[]::new);
         return port.thenCompose(released -> CompletableFuture.allOf(done));
     }
 
@@ -133,6 +143,17 @@ public final class NettyTransport implements PeerTransport {
     @Override
     public CompletionStage<byte[]> request(NodeId to, String subject, byte[] body, Duration timeout) {
         return data.request(to, subject, body, timeout);
+    }
+
+    @Override
+    public CompletionStage<byte[]> requestBulk(NodeId to, String subject, byte[] body, Duration timeout) {
+        synchronized (addressBookLock) {
+            Peer peer = context.peer(to);
+            if (peer != null) {
+                bulk.openRequestLink(peer);
+            }
+        }
+        return bulk.request(to, subject, body, timeout);
     }
 
     @Override
@@ -202,6 +223,7 @@ public final class NettyTransport implements PeerTransport {
                 }
                 if (now == null || !now.address().equals(peer.address())) {
                     planes.forEach(plane -> plane.disconnect(node));
+                    bulk.disconnect(node);
                 }
             });
             List<Peer> peers = List.copyOf(addressesByNode.values());
@@ -216,7 +238,7 @@ public final class NettyTransport implements PeerTransport {
      */
     void onLinkSilent(LinkPlane plane, NodeId node) {
         plane.dropOneWayLinks(node);
-        if (plane != data) {
+        if (plane != data && plane != bulk) {
             data.dropOneWayLinks(node);
         }
     }

@@ -36,6 +36,11 @@ public interface PeerTransport {
      */
     CompletionStage<byte[]> request(NodeId to, String subject, byte[] body, Duration timeout);
 
+    /** Like {@link #request}, but on a separate connection that carries only large transfers. */
+    default CompletionStage<byte[]> requestBulk(NodeId to, String subject, byte[] body, Duration timeout) {
+        return request(to, subject, body, timeout);
+    }
+
     /** Registers a request handler. If its stage fails, the failure's message is sent to the caller. */
     void handle(String subject, BiFunction<NodeId, byte[], CompletionStage<byte[]>> handler);
 

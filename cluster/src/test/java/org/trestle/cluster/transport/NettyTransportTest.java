@@ -63,6 +63,23 @@ final class NettyTransportTest {
     }
 
     @Test
+    void aSaturatedBulkLinkDoesNotHoldUpOtherRequests() throws Exception {
+        NettyTransport a = mesh.open(A);
+        NettyTransport b = mesh.open(B);
+        b.handle("echo", NettyTransportTest::echo);
+        b.handle("stall", (from, body) -> new CompletableFuture<>());
+        mesh.introduce();
+        assertArrayEquals(new byte[7], await(a.requestBulk(B, "echo", new byte[7], LONG)));
+        for (int i = 0; i < TransportLimits.defaults().pendingRequests(); i++) {
+            a.requestBulk(B, "stall", new byte[0], LONG);
+        }
+        assertEquals(
+                Kind.UNREACHABLE,
+                failure(a.requestBulk(B, "echo", new byte[0], LONG)).kind());
+        assertArrayEquals(new byte[7], await(a.request(B, "echo", new byte[7], LONG)));
+    }
+
+    @Test
     void carriesBodiesOfEverySize() throws Exception {
         NettyTransport a = mesh.open(A);
         mesh.open(B).handle("echo", NettyTransportTest::echo);
