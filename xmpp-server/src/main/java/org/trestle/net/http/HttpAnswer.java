@@ -5,13 +5,19 @@ import io.netty.handler.codec.http.HttpResponseStatus;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * An HTTP response.
  *
  * @param headers the headers in addition to those that every response has
+ * @param source produces a body that is too large for {@code content}, or is null
  */
-public record HttpAnswer(HttpResponseStatus status, List<Header> headers, byte[] content) {
+public record HttpAnswer(
+        HttpResponseStatus status,
+        List<Header> headers,
+        byte[] content,
+        @Nullable BodySource source) {
 
     /** A header field. */
     public record Header(CharSequence name, String value) {
@@ -24,6 +30,15 @@ public record HttpAnswer(HttpResponseStatus status, List<Header> headers, byte[]
 
     public HttpAnswer {
         headers = List.copyOf(headers);
+    }
+
+    public HttpAnswer(HttpResponseStatus status, List<Header> headers, byte[] content) {
+        this(status, headers, content, null);
+    }
+
+    /** Returns a response whose body is streamed. */
+    public static HttpAnswer streaming(HttpResponseStatus status, BodySource source) {
+        return new HttpAnswer(status, List.of(), new byte[0], source);
     }
 
     public static HttpAnswer of(HttpResponseStatus status, String type, byte[] content) {
@@ -50,6 +65,6 @@ public record HttpAnswer(HttpResponseStatus status, List<Header> headers, byte[]
     public HttpAnswer with(CharSequence name, String value) {
         List<Header> more = new ArrayList<>(headers);
         more.add(new Header(name, value));
-        return new HttpAnswer(status, more, content);
+        return new HttpAnswer(status, more, content, source);
     }
 }

@@ -9,11 +9,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.handler.codec.DecoderException;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
-import io.netty.handler.codec.http.FullHttpResponse;
 import io.netty.handler.codec.http.HttpContent;
-import io.netty.handler.codec.http.HttpHeaderNames;
-import io.netty.handler.codec.http.HttpHeaderValues;
-import io.netty.handler.codec.http.HttpMethod;
 import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpVersion;
@@ -22,9 +18,6 @@ import io.netty.handler.ssl.SslHandler;
 import io.netty.util.ReferenceCountUtil;
 import java.io.IOException;
 import java.time.Duration;
-import java.time.ZoneOffset;
-import java.time.ZonedDateTime;
-import java.time.format.DateTimeFormatter;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.concurrent.TimeUnit;
@@ -44,12 +37,6 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     /** A client must read a response at least this fast, after the grace period of {@link HttpLimits#request}. */
     private static final int MIN_READ_BYTES_PER_SECOND = 16 * 1024;
 
-    /**
-     * The default content security policy. It keeps browsers from executing anything in a response, which may contain
-     * untrusted text.
-     */
-    private static final String DEFAULT_CONTENT_SECURITY_POLICY = "default-src 'none'; frame-ancestors 'none'; sandbox";
-
     private static final Duration LINGER = Duration.ofSeconds(1);
 
     private final HttpServer server;
@@ -60,6 +47,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     private @Nullable ChannelFuture closing;
     private io.netty.util.concurrent.@Nullable Future<?> deadline;
     private @Nullable IncomingRequest answering;
+
+    /** The request whose body is being streamed. It is the last request of the connection. */
+    private @Nullable StreamedRequest streamed;
 
     private final BufferGuard guard;
     private final RequestGate gate = new RequestGate(this::wantsInput);
@@ -93,6 +83,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
     /** Returns whether the connection is ready for more input. After a refusal, input is read and discarded. */
     private boolean wantsInput() {
+        if (closing == null && streamed != null) {
+            return streamed.wantsInput();
+        }
         return closing != null || (answering == null && !writing && !authorizing && waiting.isEmpty());
     }
 
@@ -178,8 +171,12 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             refuse(context, IncomingRequest.unreadable(part.decoderResult().cause(), routeOf(part)));
             return;
         }
-        if (part instanceof io.netty.handler.codec.http.HttpRequest head) {
+        if (streamed == null && part instanceof io.netty.handler.codec.http.HttpRequest head) {
             begin(context, head);
+        }
+        if (streamed != null && part instanceof HttpContent piece) {
+            streamed.add(piece);
+            return;
         }
         IncomingRequest current = incoming;
         if (current == null || !(part instanceof HttpContent content)) {
@@ -245,10 +242,44 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             return;
         }
         incoming = started;
-        if (started.expectsContinue()) {
+        if (started.streamsBody()) {
+            stream(context, started);
+        }
+        if (closing == null && started.expectsContinue()) {
             context.writeAndFlush(new DefaultFullHttpResponse(
                     HttpVersion.HTTP_1_1, HttpResponseStatus.CONTINUE, Unpooled.EMPTY_BUFFER));
         }
+    }
+
+    private void stream(ChannelHandlerContext context, IncomingRequest request) {
+        if (answering != null || writing) {
+            refuse(context, request.route().refusal(HttpResponseStatus.BAD_REQUEST, "an upload must not be pipelined"));
+            return;
+        }
+        try {
+            streamed = new StreamedRequest(
+                    request.route().openSink(request.withoutBody(() -> {})),
+                    context.executor(),
+                    () -> {
+                        onTransferProgress(context);
+                        gate.feed();
+                        guard.update();
+                    },
+                    response -> respondAndClose(context, response));
+        } catch (HttpRoute.RefusedException refused) {
+            refuse(context, refused.response());
+            return;
+        }
+        server.counters().count(HttpEvent.REQUEST);
+        peer.ticket().authenticated();
+        priority(context, Priority.ACCOUNT);
+        onTransferProgress(context);
+    }
+
+    /** Restarts the timeout of a streamed body, which applies to each piece instead of to the whole body. */
+    private void onTransferProgress(ChannelHandlerContext context) {
+        peer.ticket().progress();
+        setTimeout(context, server.limits().idle());
     }
 
     private void next(ChannelHandlerContext context) {
@@ -292,6 +323,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             LOG.error("HTTP request failed: internal error: {}", to.describe(), failed);
         }
         if (context.isRemoved() || closing != null) {
+            if (answer != null && answer.source() != null) {
+                answer.source().close();
+            }
             return; // The client has left, or has already received a refusal.
         }
         if (answer == null) {
@@ -304,8 +338,12 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             return;
         }
         writing = true;
-        ChannelFuture written = write(context, to, answer, to.keepsAlive());
-        if (!written.isDone()) {
+        ChannelFuture written =
+                ResponseWriter.write(context, to, answer, to.keepsAlive(), () -> onTransferProgress(context));
+        if (answer.source() != null) {
+            priority(context, Priority.ANONYMOUS);
+            onTransferProgress(context);
+        } else if (!written.isDone()) {
             setTimeout(
                     context,
                     server.limits().request().plusSeconds(answer.content().length / MIN_READ_BYTES_PER_SECOND));
@@ -333,8 +371,13 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
      */
     private void refuse(ChannelHandlerContext context, HttpAnswer errorResponse) {
         server.counters().count(HttpEvent.REFUSED);
+        respondAndClose(context, errorResponse);
+    }
+
+    private void respondAndClose(ChannelHandlerContext context, HttpAnswer response) {
         releaseRequests();
-        closing = write(context, null, errorResponse, false).addListener(written -> shutdownOutput(context.channel()));
+        closing = ResponseWriter.write(context, null, response, false, () -> {})
+                .addListener(written -> shutdownOutput(context.channel()));
         // Input is briefly read and discarded. Otherwise the client would see a connection reset instead of the
         // response.
         setTimeout(context, LINGER);
@@ -343,6 +386,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
     /** Releases the requests that will not be answered. */
     private void releaseRequests() {
+        if (streamed != null) {
+            streamed.close();
+        }
         if (incoming != null) {
             incoming.release(server.bodyBudget());
             incoming = null;
@@ -358,35 +404,6 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         } else if (channel instanceof DuplexChannel duplex) {
             duplex.shutdownOutput();
         }
-    }
-
-    private static ChannelFuture write(
-            ChannelHandlerContext context, @Nullable IncomingRequest to, HttpAnswer answer, boolean keepAlive) {
-        boolean headOnly = to != null && to.method().equals(HttpMethod.HEAD);
-        FullHttpResponse response = new DefaultFullHttpResponse(
-                HttpVersion.HTTP_1_1,
-                answer.status(),
-                headOnly ? Unpooled.EMPTY_BUFFER : Unpooled.wrappedBuffer(answer.content()));
-        response.headers()
-                .set(
-                        HttpHeaderNames.DATE,
-                        DateTimeFormatter.RFC_1123_DATE_TIME.format(ZonedDateTime.now(ZoneOffset.UTC)))
-                .set("x-content-type-options", "nosniff");
-        answer.headers().forEach(line -> response.headers().add(line.name(), line.value()));
-        // The headers of a 304 response would replace those of the browser's cached copy.
-        boolean notModified = answer.status().equals(HttpResponseStatus.NOT_MODIFIED);
-        if (!notModified && !response.headers().contains(HttpHeaderNames.CONTENT_SECURITY_POLICY)) {
-            response.headers().set(HttpHeaderNames.CONTENT_SECURITY_POLICY, DEFAULT_CONTENT_SECURITY_POLICY);
-        }
-        if (!notModified && !answer.status().equals(HttpResponseStatus.NO_CONTENT)) {
-            response.headers().set(HttpHeaderNames.CONTENT_LENGTH, answer.content().length);
-        }
-        if (!keepAlive) {
-            response.headers().set(HttpHeaderNames.CONNECTION, HttpHeaderValues.CLOSE);
-        } else if (to != null && !to.version().isKeepAliveDefault()) {
-            response.headers().set(HttpHeaderNames.CONNECTION, HttpHeaderValues.KEEP_ALIVE);
-        }
-        return context.writeAndFlush(response);
     }
 
     private void upgrade(ChannelHandlerContext context, IncomingRequest first, HttpRoute.WebSocket socket) {
@@ -426,7 +443,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
     private void onTimeout(ChannelHandlerContext context) {
         IncomingRequest current = incoming;
-        if (writing) {
+        if (closing == null && streamed != null && !streamed.wantsInput()) {
+            onTransferProgress(context); // The delay is the sink's, which has its own timeouts.
+        } else if (writing) {
             server.counters().count(HttpEvent.TIMED_OUT);
             guard.abort();
         } else if (closing == null && current != null) {

@@ -11,7 +11,7 @@ import java.time.Duration;
  * @param head the maximum total size of a request's headers, in bytes
  * @param contents the memory for the bodies of all operators' requests, beyond 8 KiB of each, in bytes
  * @param request the timeout for receiving a request; also for sending a response, plus one second per 16 KiB
- * @param idle the maximum idle time between two requests
+ * @param idle the maximum idle time between two requests, and the timeout for each 64 KiB of a streamed body
  */
 public record HttpLimits(
         int connections,

@@ -46,6 +46,38 @@ public interface HttpRoute {
         return CompletableFuture.completedFuture(Optional.empty());
     }
 
+    /** Whether the body of this request goes to {@link #openSink} instead of being buffered for {@link #answer}. */
+    default boolean streamsBody(HttpRequest head) {
+        return false;
+    }
+
+    /**
+     * Checks the credentials and the size of a request whose body is streamed. The connection closes after the response.
+     *
+     * @param head the request without its body
+     * @throws RefusedException if the body must not be read
+     */
+    default BodySink openSink(HttpRequest head) throws RefusedException {
+        throw new RefusedException(
+                refusal(HttpResponseStatus.BAD_REQUEST, "a request for this URL must not have a body"));
+    }
+
+    /** Carries the response to a request whose body is refused. */
+    final class RefusedException extends Exception {
+        private static final long serialVersionUID = 1L;
+
+        private final transient HttpAnswer response;
+
+        public RefusedException(HttpAnswer response) {
+            super(response.status().toString(), null, false, false);
+            this.response = response;
+        }
+
+        public HttpAnswer response() {
+            return response;
+        }
+    }
+
     /** Returns the response, which may complete later. If the stage fails, the connection is closed. */
     CompletionStage<HttpAnswer> answer(HttpRequest request);
 

@@ -4,8 +4,6 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.group.ChannelGroup;
 import io.netty.channel.group.DefaultChannelGroup;
-import io.netty.handler.codec.compression.StandardCompressionOptions;
-import io.netty.handler.codec.http.HttpContentCompressor;
 import io.netty.handler.codec.http.HttpDecoderConfig;
 import io.netty.handler.codec.http.HttpResponseStatus;
 import io.netty.handler.codec.http.HttpServerCodec;
@@ -30,9 +28,6 @@ import org.trestle.net.port.PortService;
 public final class HttpServer implements PortService {
     /** The ALPN protocol name (RFC 7301 6). */
     public static final String ALPN = "http/1.1";
-
-    /** Responses below this size in bytes are not compressed. */
-    private static final int MIN_COMPRESSED_BYTES = 1024;
 
     private static final HttpRoute NOT_FOUND_ROUTE = new HttpRoute() {
         @Override
@@ -146,10 +141,7 @@ public final class HttpServer implements PortService {
                                 .setTrailersFactory(LimitedHeaders.FACTORY)
                                 .setMaxInitialLineLength(settings.limits().line())
                                 .setMaxHeaderSize(settings.limits().head())),
-                        new HttpContentCompressor(
-                                MIN_COMPRESSED_BYTES,
-                                StandardCompressionOptions.gzip(),
-                                StandardCompressionOptions.deflate()),
+                        new ResponseCompressor(),
                         connection);
         open.add(channel);
         return CompletableFuture.completedFuture(null);

@@ -100,7 +100,9 @@ final class IncomingRequest {
         if (wrong == null && !from.mayServe() && !route.isPlain()) {
             wrong = validated.redirectToHttps(from.host());
         }
-        if (wrong == null && HttpUtil.getContentLength(head, 0L) > route.maxBodyBytes()) {
+        if (wrong == null
+                && !route.streamsBody(validated)
+                && HttpUtil.getContentLength(head, 0L) > route.maxBodyBytes()) {
             wrong = tooLarge(route);
         }
         return new IncomingRequest(head, route, validated, wrong);
@@ -139,6 +141,10 @@ final class IncomingRequest {
                         ? "a request for this URL must not have a body"
                         : "the request body exceeds the limit of " + route.maxUnauthenticatedBytes() + " bytes"
                                 + (route.maxUnauthenticatedBytes() < route.maxBodyBytes() ? " before a login" : ""));
+    }
+
+    boolean streamsBody() {
+        return route.streamsBody(validated);
     }
 
     /** Whether the client waits for 100 Continue before it sends the body (RFC 9110 10.1.1). */

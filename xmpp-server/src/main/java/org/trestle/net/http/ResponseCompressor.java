@@ -1,0 +1,24 @@
+package org.trestle.net.http;
+
+import io.netty.handler.codec.compression.StandardCompressionOptions;
+import io.netty.handler.codec.http.HttpContentCompressor;
+import io.netty.handler.codec.http.HttpHeaderNames;
+import org.jspecify.annotations.Nullable;
+
+/** Compresses responses, except those that support ranges, whose offsets refer to the stored bytes (RFC 9110 14.1.2). */
+final class ResponseCompressor extends HttpContentCompressor {
+    /** Responses below this size in bytes are not compressed. */
+    private static final int MIN_COMPRESSED_BYTES = 1024;
+
+    ResponseCompressor() {
+        super(MIN_COMPRESSED_BYTES, StandardCompressionOptions.gzip(), StandardCompressionOptions.deflate());
+    }
+
+    @Override
+    protected @Nullable Result beginEncode(io.netty.handler.codec.http.HttpResponse response, String acceptEncoding)
+            throws Exception {
+        return response.headers().contains(HttpHeaderNames.ACCEPT_RANGES)
+                ? null
+                : super.beginEncode(response, acceptEncoding);
+    }
+}

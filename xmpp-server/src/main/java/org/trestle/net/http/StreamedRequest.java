@@ -1,0 +1,98 @@
+package org.trestle.net.http;
+
+import io.netty.buffer.ByteBufUtil;
+import io.netty.handler.codec.http.HttpContent;
+import io.netty.handler.codec.http.LastHttpContent;
+import java.io.ByteArrayOutputStream;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Consumer;
+
+/**
+ * Passes a request body to a {@link BodySink} in pieces, with one piece in flight. Confined to the connection's event
+ * loop.
+ */
+final class StreamedRequest {
+    static final int PIECE_BYTES = 64 * 1024;
+
+    private final BodySink sink;
+    private final Executor loop;
+    private final Runnable onProgress;
+    private final Consumer<HttpAnswer> onResponse;
+    private final ByteArrayOutputStream buffered = new ByteArrayOutputStream(0);
+    private boolean busy;
+    private boolean complete;
+    private boolean closed;
+
+    /**
+     * @param onProgress runs when the sink has consumed a piece and more input is wanted
+     * @param onResponse receives the response, unless the request is abandoned first
+     */
+    StreamedRequest(BodySink sink, Executor loop, Runnable onProgress, Consumer<HttpAnswer> onResponse) {
+        this.sink = sink;
+        this.loop = loop;
+        this.onProgress = onProgress;
+        this.onResponse = onResponse;
+    }
+
+    /** Returns whether the connection waits for the client, as opposed to waiting for the sink. */
+    boolean wantsInput() {
+        return !busy && !complete;
+    }
+
+    /** Adds a part of the body. Parts that follow the last one belong to a pipelined request and are ignored. */
+    void add(HttpContent part) {
+        if (!complete) {
+            buffered.writeBytes(ByteBufUtil.getBytes(part.content()));
+            complete = part instanceof LastHttpContent;
+            advance();
+        }
+    }
+
+    private void advance() {
+        if (busy || closed) {
+            return;
+        }
+        if (buffered.size() >= PIECE_BYTES || (complete && buffered.size() > 0)) {
+            byte[] piece = buffered.toByteArray();
+            buffered.reset();
+            await(sink.write(piece), written -> {
+                advance();
+                if (wantsInput()) {
+                    onProgress.run();
+                }
+            });
+        } else if (complete) {
+            await(sink.finish(), this::respond);
+        }
+    }
+
+    private <T> void await(CompletionStage<T> stage, Consumer<T> next) {
+        busy = true;
+        stage.whenCompleteAsync(
+                (result, failure) -> {
+                    busy = false;
+                    if (closed) {
+                        sink.close();
+                    } else if (failure == null) {
+                        next.accept(result);
+                    } else {
+                        respond(sink.failureResponse(failure));
+                    }
+                },
+                loop);
+    }
+
+    private void respond(HttpAnswer response) {
+        close();
+        onResponse.accept(response);
+    }
+
+    /** Closes the sink, at once or when its current stage completes. Idempotent. */
+    void close() {
+        if (!closed && !busy) {
+            sink.close();
+        }
+        closed = true;
+    }
+}
