@@ -8,6 +8,10 @@ global:
 entryPoints:
   websecure:
     address: 0.0.0.0:443
+    transport:
+      respondingTimeouts:
+        # The default of 60 s would end slow file uploads.
+        readTimeout: 2h
   xmpp-client:
     address: 0.0.0.0:5222
   xmpp-component:

@@ -6,6 +6,7 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.URI;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -108,6 +109,7 @@ final class ProxyExamplesIT {
             checkHttp(proxy, clients + 1);
             checkWebSocket(proxy, clients + 2);
             checkBosh(proxy, clients + 3);
+            checkUpload(proxy, clients + 6);
             if (relaysTcp) {
                 checkClientPort(proxy, clients + 4);
                 checkComponentPort(proxy, clients + 5);
@@ -184,6 +186,29 @@ final class ProxyExamplesIT {
                     "200",
                     request(proxy, client, "POST /http-bind", "Content-Length: " + body.length() + "\r\n", body));
             return client.await(expected);
+        }
+    }
+
+    /** Uploads a file that is larger than the proxy's limit for other requests, and downloads its end. */
+    private void checkUpload(ExampleProxy proxy, String source) throws IOException {
+        int size = 33 << 20;
+        String slot;
+        InetSocketAddress port = new InetSocketAddress("127.0.0.1", node.sharedPort());
+        try (RawClient client = new RawClient(new DirectTls("xmpp-client").createSocket(), source, port)) {
+            client.login(DOMAIN, "ann", PASSWORD);
+            client.write("<iq type='get' id='u' to='upload." + DOMAIN
+                    + "'><request xmlns='urn:xmpp:http:upload:0' filename='a b+c' size='" + size + "'/></iq>");
+            slot = client.await("<slot.*</slot>");
+        }
+        String target = URI.create(RawClient.attribute(slot, "url")).getRawPath();
+        try (RawClient client = https(proxy, source)) {
+            String authorization = "Authorization: " + slot.replaceFirst(".*>(Bearer \\w+)<.*", "$1")
+                    + "\r\nContent-Length: " + size + "\r\n";
+            assertEquals("201", request(proxy, client, "PUT " + target, authorization, "x".repeat(size - 3) + "end"));
+        }
+        try (RawClient client = https(proxy, source)) {
+            assertEquals("206", request(proxy, client, "GET " + target, "Range: bytes=-4\r\n", ""));
+            client.await("xend");
         }
     }
 

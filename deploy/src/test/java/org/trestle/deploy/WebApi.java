@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Calls the HTTPS port of a node with an operator's credentials. Each request uses a new connection. */
 final class WebApi {
-    private static final SSLSocketFactory TLS = trustingAnyCertificate();
+    static final SSLSocketFactory TLS = trustingAnyCertificate();
 
     private final NodeProcess node;
     private final String authorization;

@@ -49,6 +49,7 @@ import org.trestle.node.sessions.SessionQuery;
 import org.trestle.node.settings.NodeState;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.socks.SocksCommands;
 import org.trestle.node.spaces.BridgeSetupCommands;
 import org.trestle.node.spaces.LiveCallCommands;
 import org.trestle.node.spaces.SpaceCommands;
@@ -58,6 +59,7 @@ import org.trestle.node.syslog.SyslogCommands;
 import org.trestle.node.turn.RelayRefusalCollector;
 import org.trestle.node.turn.TurnCapability;
 import org.trestle.node.turn.TurnControl;
+import org.trestle.node.upload.UploadCommands;
 import org.trestle.node.xmpp.AccountsCapability;
 import org.trestle.node.xmpp.CallBridgeCommands;
 import org.trestle.node.xmpp.DomainCommands;
@@ -101,6 +103,8 @@ final class Capabilities {
             NodeDrain drain,
             SupportCommands.Dependencies support,
             EdgeCapability edges,
+            UploadCommands uploads,
+            SocksCommands socks,
             SyslogCommands syslog,
             CertificateUsageCommands certificates,
             AcmeControl acme,
@@ -163,6 +167,8 @@ final class Capabilities {
                 dependencies.store(),
                 new DrainCommands(dependencies.drain()),
                 dependencies.edges(),
+                dependencies.uploads(),
+                dependencies.socks(),
                 dependencies.syslog(),
                 dependencies.hostChecks()));
         all.addAll(dependencies.reachability());
@@ -219,6 +225,8 @@ final class Capabilities {
         all.addAll(StoreCommands.definitions());
         all.addAll(DrainCommands.definitions());
         all.addAll(EdgeCommands.definitions());
+        all.addAll(UploadCommands.definitions());
+        all.addAll(SocksCommands.definitions());
         all.addAll(SyslogCommands.definitions());
         all.addAll(ReachabilityCommands.definitions());
         all.addAll(Doctor.definitions());

@@ -31,6 +31,7 @@ import org.trestle.node.ports.PublicNames;
 import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.socks.SocksCommands;
 import org.trestle.node.spaces.BridgeConfigWriter;
 import org.trestle.node.spaces.BridgeSetupCommands;
 import org.trestle.node.spaces.JoinLinks;
@@ -43,6 +44,8 @@ import org.trestle.node.store.StoreBackup;
 import org.trestle.node.store.StoreCommands;
 import org.trestle.node.syslog.SyslogCommands;
 import org.trestle.node.turn.RelayRefusalCollector;
+import org.trestle.node.upload.UploadCommands;
+import org.trestle.node.upload.catalog.UploadSettingsStore;
 import org.trestle.node.web.WebCapability;
 import org.trestle.node.web.WebService;
 import org.trestle.node.web.join.CallLocator;
@@ -110,6 +113,7 @@ final class NodeAdministration {
                 services.service,
                 services.turn,
                 web.server(),
+                services.files.proxy,
                 services.xmppSettings,
                 services.keys,
                 services.challenges,
@@ -170,6 +174,8 @@ final class NodeAdministration {
                                 new PkiFileResolver(runtime.files, services.changes::current),
                                 CertificateValidator.of(config)),
                         services.resolver),
+                new UploadCommands(services.files.uploads, services.files.diagnostics),
+                new SocksCommands(services.files.proxy),
                 new SyslogCommands(monitoring.syslog, services.changes),
                 new CertificateUsageCommands(
                         new ClusterQuery(cluster),
@@ -227,7 +233,8 @@ final class NodeAdministration {
                         services.turnTables,
                         services.externalRelays,
                         options.turn(),
-                        options.alarms().webhook()),
+                        options.alarms().webhook(),
+                        new UploadSettingsStore(cluster.tables())::secrets),
                 access.callBridges,
                 services.queryExecutor,
                 timers::now);
@@ -282,6 +289,8 @@ final class NodeAdministration {
                         timers::nanos),
                 otherNodes,
                 new HttpChallengeRoute(services.challenges),
+                services.files.uploads.route(),
+                services.files.proxy,
                 runtime.pages,
                 services.gate);
     }

@@ -201,7 +201,8 @@ final class NodeEdges {
                         new XmppPortService(services.xmppSettings::clientTls, services.service::adopt),
                         http.secure(),
                         http.plain(),
-                        acmeChallenges(services)),
+                        acmeChallenges(services),
+                        web.socks()),
                 () -> services.service.web() != null
                         && web.serving().getAsBoolean()
                         && web.accepting().getAsBoolean(),

@@ -94,6 +94,7 @@ final class NodeMonitoring {
                         new ServiceAlarms(config.node().name(), services.xmpp::enabled, services.turn::startFailure),
                         new StoreAlarms(config.node().name(), runtime.store),
                         new DrainAlarms(cluster),
+                        services.files.diagnostics,
                         new SpaceAlarms(cluster, timers::now, runtime.random, runtime.metrics),
                         new EdgeAlarms(config.node().name(), services.edges.links::states),
                         new BudgetAlarms(config.node().name(), runtime.metrics, timers::nanos),

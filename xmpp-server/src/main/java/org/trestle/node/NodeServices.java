@@ -62,6 +62,7 @@ final class NodeServices {
     final DomainCertificateRenewer domainFiles;
     final AcmeRenewer acme;
     final NodeEdges edges;
+    final NodeFileTransfer files;
 
     NodeServices(NodeOptions options, NodeRuntime runtime, NodeAuthentication access, ShutdownStack started)
             throws IOException, PkiException, ConsoleException {
@@ -107,12 +108,13 @@ final class NodeServices {
         outsideTraffic = new OutsideTraffic(options.reachability(), timers::nanos);
         externalRelays = new ExternalTurnServerStore(cluster.tables(), resolver::addresses);
         edges = new NodeEdges(config, runtime, keys, turnTables, changes, started);
+        files = new NodeFileTransfer(config, runtime, edges);
         xmppSettings = new XmppSettingsFactory(
                 config,
                 options.xmpp(),
                 keys.keys(),
                 access.authorities,
-                edges.relays(relays, externalRelays),
+                files.addTo(edges.relays(relays, externalRelays)),
                 outsideTraffic.observing(journal),
                 BufferBudgets.ofNode(runtime.metrics));
         ReservedAddresses infrastructure = new ReservedAddresses(cluster.tables());

@@ -19,6 +19,7 @@ import org.trestle.net.Admission;
 import org.trestle.net.admission.HandshakeGate;
 import org.trestle.net.http.HttpServer;
 import org.trestle.net.port.DetectionLimits;
+import org.trestle.net.port.PortService;
 import org.trestle.net.port.SharedPort;
 import org.trestle.node.acme.AcmeChallengeStore;
 import org.trestle.node.acme.TlsAlpnChallengeService;
@@ -51,6 +52,7 @@ final class SharedPortService implements Capability {
             XmppService xmpp,
             TurnService turn,
             HttpServer web,
+            PortService socks,
             XmppSettingsFactory options,
             NodeCertificates keys,
             AcmeChallengeStore challenges,
@@ -109,6 +111,7 @@ final class SharedPortService implements Capability {
                             new XmppPortService(dependencies.options()::clientTls, dependencies.xmpp()::adopt),
                             new TurnPortService(turn, names::matchesOnlyRelay, dependencies.turn()::adopt),
                             dependencies.web(),
+                            dependencies.socks(),
                             new TlsAlpnChallengeService(dependencies.challenges())),
                     "trestle.listen.shared",
                     config.web()

@@ -176,6 +176,7 @@ final class DialoguesTest {
             }
             case "a call from outside" -> node.outside.call("198.51.100.7");
             case "all three nodes answer" -> node.connectThirdNodeToDns();
+            case "alice has uploaded two files" -> FakeFileTransfer.addFiles(node.cluster());
             case "two rooms" -> node.rooms();
             case "three allocations" -> node.turn.allocations = 3;
             case "nearly full" -> node.status = TestClusterStatuses.full();

@@ -373,6 +373,8 @@ final class FakeNode extends FakeMembership implements XmppControl {
                         new IdentityLoader(
                                 new PkiFileResolver(files, this::state),
                                 new CertificateValidator(ServerTls.Provider.AUTO, host))),
+                FakeFileTransfer.uploads(cluster(), data),
+                FakeFileTransfer.socks(cluster()),
                 syslog,
                 FakeCertificateUses.of(cluster(), clusterOf(second)),
                 new FakeAcme(),
@@ -397,7 +399,12 @@ final class FakeNode extends FakeMembership implements XmppControl {
                         () -> HostResources.now(data),
                         () -> Instant.parse("2026-11-21T15:30:00Z"))),
                 new KnownSecrets(
-                        callBridges, turn.shared(), new ExternalTurnServerStore(tables), turnConfig(data), null),
+                        callBridges,
+                        turn.shared(),
+                        new ExternalTurnServerStore(tables),
+                        turnConfig(data),
+                        null,
+                        List::of),
                 callBridges,
                 Runnable::run,
                 () -> Instant.parse("2026-11-21T15:30:00Z"));

@@ -88,6 +88,11 @@ public final class TableCatalog {
             Map.entry("of-room.polls", LIVE_STATE),
             Map.entry("of-room.speaker-stats", LIVE_STATE),
 
+            // File transfer. A rollback must not disconnect the bucket that holds the files.
+            Map.entry("upload-policy", CONFIGURATION),
+            Map.entry("upload-bucket", DURABLE_STATE),
+            Map.entry("of-account.uploads", DURABLE_STATE),
+            Map.entry("socks-proxy", CONFIGURATION),
             // Edges. A rollback must not restore an edge that was removed because it was stolen.
             Map.entry("edges", DURABLE_STATE),
             Map.entry("edge-names", CONFIGURATION),

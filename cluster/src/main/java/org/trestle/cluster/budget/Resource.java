@@ -53,6 +53,14 @@ public enum Resource {
     TURN_BUFFERS(Unit.BYTES, "the buffers of TURN connections", Remedy.HOSTILE_PEERS),
     TURN_ALLOCATIONS(Unit.COUNT, "TURN allocations", "raise trestle.turn.quotas.allocations, or run more relays"),
 
+    // File transfer.
+    UPLOAD_STORAGE(
+            Unit.BYTES,
+            "uploaded files",
+            "raise the total quota or keep files for fewer days with \"xmpp upload limits\""),
+    FILE_TRANSFERS(Unit.COUNT, "uploads and downloads in progress", Remedy.HOSTILE_PEERS),
+    SOCKS_CONNECTIONS(Unit.COUNT, "connections to the SOCKS5 proxy", Remedy.HOSTILE_PEERS),
+
     // Connections and admission control.
     HANDSHAKES(
             Unit.COUNT,

@@ -23,6 +23,7 @@ record ClientRoute(Destination destination, String serverName) {
     private static final ClientRoute UNKNOWN = new ClientRoute(Destination.UNKNOWN_PROTOCOL, "");
     private static final String ALPN_XMPP = "xmpp-client";
     private static final int BYTE_ORDER_MARK = 0xef;
+    private static final int SOCKS_VERSION = 5;
 
     enum Destination {
         NODE,
@@ -47,7 +48,7 @@ record ClientRoute(Destination destination, String serverName) {
             ClientHello hello = ClientHello.read(bytes);
             return hello == null ? null : of(hello, published, profile);
         }
-        if (xmpp || http) {
+        if (xmpp || http || first == SOCKS_VERSION) {
             return NODE;
         }
         Boolean turn = RelayServer.beginsLikeTurn(bytes);

@@ -27,6 +27,7 @@ import org.trestle.net.http.HttpLimits;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpServer;
 import org.trestle.net.port.DetectionLimits;
+import org.trestle.net.port.PortService;
 import org.trestle.net.port.SharedPort;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.console.ConsoleCommand;
@@ -62,6 +63,7 @@ public final class WebService {
     private final HandshakeGate gate;
     private final HttpServer server;
     private final HttpServer plain;
+    private final PortService socks;
     private final List<SharedPort> ports = new ArrayList<>();
 
     /**
@@ -75,6 +77,8 @@ public final class WebService {
      * @param join admits guests to calls
      * @param others the nodes to which browsers fail over
      * @param challenges answers ACME HTTP-01 challenges
+     * @param uploads accepts and serves the users' files
+     * @param socks the SOCKS5 proxy, which shares the HTTPS port
      */
     public record Dependencies(
             NodeConfig config,
@@ -97,6 +101,8 @@ public final class WebService {
             JoinRoute join,
             FailoverHosts others,
             HttpRoute challenges,
+            HttpRoute uploads,
+            PortService socks,
             PageFiles pages,
             HandshakeGate gate) {}
 
@@ -106,6 +112,7 @@ public final class WebService {
         this.loops = dependencies.loops();
         this.buffers = dependencies.buffers();
         this.gate = dependencies.gate();
+        this.socks = dependencies.socks();
         this.commandExecutor = new WebCommandExecutor(config.console());
         this.server = new HttpServer(new HttpServer.Settings(
                 routes(dependencies, commandExecutor),
@@ -160,6 +167,7 @@ public final class WebService {
                         web.origins()),
                 dependencies.challenges(),
                 dependencies.evidence().identityRoute(),
+                dependencies.uploads(),
                 dependencies.join());
     }
 
@@ -196,16 +204,16 @@ public final class WebService {
 
     /** Opens the ports. XMPP and TURN work without them, so a port that is in use is only logged as a warning. */
     void open() throws ConsoleException {
-        open(server, config.listen().web(), "HTTPS", "trestle.listen.web");
-        open(plain, config.listen().http(), "HTTP", "trestle.listen.http");
+        open(List.of(server, socks), config.listen().web(), "HTTPS", "trestle.listen.web");
+        open(List.of(plain), config.listen().http(), "HTTP", "trestle.listen.http");
     }
 
-    private void open(HttpServer served, int port, String protocol, String option) throws ConsoleException {
+    private void open(List<PortService> served, int port, String protocol, String option) throws ConsoleException {
         if (port == 0) {
             return;
         }
         SharedPort.Settings settings = new SharedPort.Settings(
-                List.of(served),
+                served,
                 option,
                 web.balancers().rules(List.of(), web.proxies()),
                 DetectionLimits.DEFAULT.withGate(gate),

@@ -49,6 +49,11 @@ public interface ExternalServices {
         return this;
     }
 
+    /** Returns the endpoints for file transfer. */
+    default FileServices files() {
+        return FileServices.NONE;
+    }
+
     /** Calls {@code changed} when services appear, disappear or require different credentials. It must not block. */
     Subscription onChange(Runnable changed);
 

@@ -7,6 +7,7 @@ import org.trestle.xmpp.feature.adhoc.AdHocFeature;
 import org.trestle.xmpp.feature.admin.AdminFeature;
 import org.trestle.xmpp.feature.bind.Bind2Feature;
 import org.trestle.xmpp.feature.blocking.BlockingFeature;
+import org.trestle.xmpp.feature.bytestreams.BytestreamsFeature;
 import org.trestle.xmpp.feature.calls.CallsFeature;
 import org.trestle.xmpp.feature.caps.CapsFeature;
 import org.trestle.xmpp.feature.carbons.CarbonsFeature;
@@ -42,6 +43,7 @@ import org.trestle.xmpp.feature.register.RegisterFeature;
 import org.trestle.xmpp.feature.roster.RosterFeature;
 import org.trestle.xmpp.feature.stanzaid.StanzaIdFeature;
 import org.trestle.xmpp.feature.time.TimeFeature;
+import org.trestle.xmpp.feature.upload.UploadFeature;
 import org.trestle.xmpp.feature.version.VersionFeature;
 
 /**
@@ -85,7 +87,9 @@ public final class Features {
                 new VCardFeature(rooms),
                 new ArchiveFeature(rooms),
                 new ModerationFeature(rooms),
-                new JitsiFeature(rooms, jitsi()));
+                new JitsiFeature(rooms, jitsi()),
+                new UploadFeature(),
+                new BytestreamsFeature());
     }
 
     /** Returns the services that accompany Jitsi Meet rooms. Their meeting rules apply in this order. */

@@ -66,6 +66,15 @@ public record Alarm(String type, String about, String reason, String description
     /** A node's store is near its total limit or its disk reserve. New data is refused when a majority has reached one. */
     public static final String STORE_FULL = "storeFull";
 
+    /** A node refuses uploads, because its disk has reached the reserve for its other data. */
+    public static final String UPLOAD_DISK_FULL = "uploadDiskFull";
+
+    /** A node cannot restore the missing or damaged copies of uploaded files. */
+    public static final String UPLOADS_AT_RISK = "uploadCopiesMissing";
+
+    /** A node cannot use the S3 bucket for uploads. New files stay on the nodes' disks meanwhile. */
+    public static final String S3_UNAVAILABLE = "s3Unavailable";
+
     /** A node is close to its file descriptor limit and will soon be unable to accept connections. */
     public static final String DESCRIPTORS_USED = "fileDescriptorsUsed";
 

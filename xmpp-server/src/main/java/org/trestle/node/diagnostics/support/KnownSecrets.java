@@ -16,18 +16,21 @@ import org.trestle.turn.credentials.StaticUser;
 /**
  * Supplies all secrets that are stored in plaintext because they must be displayed or used in computations. User
  * passwords are stored only as derived keys.
+ *
+ * @param storage supplies the credentials of external storage
  */
 public record KnownSecrets(
         CallBridges callBridges,
         TurnTables turn,
         ExternalTurnServerStore others,
         TurnConfig config,
-        NotificationConfig.@Nullable Webhook webhook)
+        NotificationConfig.@Nullable Webhook webhook,
+        Supplier<List<String>> storage)
         implements Supplier<List<String>> {
 
     @Override
     public List<String> get() {
-        List<String> secrets = new ArrayList<>();
+        List<String> secrets = new ArrayList<>(storage.get());
         callBridges.list().forEach(bridge -> secrets.add(bridge.secret().reveal()));
         turn.credentials().users().values().stream().map(StaticUser::password).forEach(secrets::add);
         turn.credentials().keys().stream().map(SharedKey::secret).forEach(secrets::add);

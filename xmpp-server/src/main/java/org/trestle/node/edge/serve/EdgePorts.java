@@ -16,8 +16,8 @@ import org.trestle.net.port.SharedPort;
 import org.trestle.node.edge.link.TunnelledClients;
 
 /**
- * Passes each connection that an edge tunnels to this node to one of three services: XMPP, the public HTTP routes or
- * ACME. The administration, the metrics and the component port therefore cannot be reached through an edge.
+ * Passes each connection that an edge tunnels to this node to one of four services: XMPP, the public HTTP routes, the
+ * SOCKS5 proxy or ACME. The administration, the metrics and the component port therefore cannot be reached through an edge.
  */
 public final class EdgePorts implements TunnelledClients, AutoCloseable {
     private final Map<PublicPort, SharedPort> ports = new EnumMap<>(PublicPort.class);
@@ -30,14 +30,16 @@ public final class EdgePorts implements TunnelledClients, AutoCloseable {
      * @param https the HTTP server that has only public routes
      * @param http the HTTP server for redirects and HTTP-01 challenges
      * @param acme the service for TLS-ALPN-01 challenges
+     * @param socks the SOCKS5 proxy for file transfers
      */
-    public record Services(PortService xmpp, PortService https, PortService http, PortService acme) {}
+    public record Services(
+            PortService xmpp, PortService https, PortService http, PortService acme, PortService socks) {}
 
     /** @param accepting whether this node accepts new clients */
     public EdgePorts(Services services, BooleanSupplier accepting, DetectionLimits limits, BufferBudgets buffers) {
         this.accepting = accepting;
         Map.of(
-                        PublicPort.HTTPS, List.of(services.https(), services.xmpp(), services.acme()),
+                        PublicPort.HTTPS, List.of(services.https(), services.xmpp(), services.acme(), services.socks()),
                         PublicPort.CLIENT, List.of(services.xmpp()),
                         PublicPort.HTTP, List.of(services.http()))
                 .forEach((port, served) -> ports.put(

@@ -1,0 +1,101 @@
+package org.trestle.node;
+
+import java.io.IOException;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.shredzone.acme4j.Login;
+import org.trestle.cluster.api.Subscription;
+import org.trestle.node.config.NodeConfig;
+import org.trestle.node.socks.SocksProxy;
+import org.trestle.node.spaces.JoinLinks;
+import org.trestle.node.upload.UploadDiagnostics;
+import org.trestle.node.upload.UploadService;
+import org.trestle.node.upload.storage.BucketAccess;
+import org.trestle.store.blob.DiskBlobStore;
+import org.trestle.xmpp.feature.ExternalServices;
+import org.trestle.xmpp.feature.FileServices;
+import org.trestle.xmpp.feature.calls.space.GuestPolicyStore;
+import org.trestle.xmpp.stream.c2s.StreamHost;
+
+/** Builds a node's services for file transfer: HTTP upload and the SOCKS5 proxy. */
+final class NodeFileTransfer implements FileServices {
+    final UploadService uploads;
+    final UploadDiagnostics diagnostics;
+    final SocksProxy proxy;
+
+    NodeFileTransfer(NodeConfig config, NodeRuntime runtime, NodeEdges edges) throws IOException {
+        String own = JoinLinks.originOf(config);
+        GuestPolicyStore guests = new GuestPolicyStore(runtime.cluster.tables());
+        uploads = new UploadService(
+                runtime.cluster,
+                new DiskBlobStore(
+                        config.data().resolve(UploadService.DIRECTORY), DiskBlobStore.aboveReserve(config.data())),
+                BucketAccess::connectToS3,
+                () -> {
+                    // Links are passed on to other people, so they use the most public address, as join links do.
+                    String guestUrl = guests.get().url();
+                    return guestUrl != null && guestUrl.matches("https://[^/]+") ? guestUrl : edges.joinOrigin(own);
+                },
+                runtime.timers,
+                runtime.metrics);
+        diagnostics = new UploadDiagnostics(config.node().name(), uploads);
+        proxy = new SocksProxy(
+                runtime.cluster,
+                outside -> streamHost(outside ? edges.joinOrigin(own) : own),
+                runtime.timers,
+                runtime.metrics);
+    }
+
+    private static @Nullable StreamHost streamHost(@Nullable String origin) {
+        if (origin == null) {
+            return null;
+        }
+        String authority = origin.substring("https://".length());
+        int colon = authority.indexOf(':', authority.indexOf(']') + 1);
+        return new StreamHost(
+                (colon < 0 ? authority : authority.substring(0, colon)).replaceAll("[\\[\\]]", ""),
+                colon < 0 ? 443 : Integer.parseInt(authority.substring(colon + 1)));
+    }
+
+    @Override
+    public @Nullable Uploads uploads() {
+        return uploads.isOffered() ? uploads : null;
+    }
+
+    @Override
+    public @Nullable Bytestreams bytestreams() {
+        return proxy.isOffered() ? proxy : null;
+    }
+
+    /** Returns the given services together with those for file transfer. */
+    ExternalServices addTo(ExternalServices relays) {
+        return new Combined(relays, this);
+    }
+
+    private record Combined(ExternalServices relays, FileServices files) implements ExternalServices {
+        @Override
+        public List<Service> services() {
+            return relays.services();
+        }
+
+        @Override
+        public @Nullable Login login(String name) {
+            return relays.login(name);
+        }
+
+        @Override
+        public Logins logins(String name) {
+            return relays.logins(name);
+        }
+
+        @Override
+        public ExternalServices outside() {
+            return relays.outside();
+        }
+
+        @Override
+        public Subscription onChange(Runnable changed) {
+            return relays.onChange(changed);
+        }
+    }
+}

@@ -1,0 +1,70 @@
+package org.trestle.node.socks;
+
+import org.trestle.cluster.api.ByteFormat;
+import org.trestle.cluster.api.NodeId;
+
+/**
+ * A request to one connection of the proxy, which may be on another node.
+ *
+ * @param connection the random ID of the addressed connection
+ */
+record ProxyMessage(Kind kind, long connection, byte[] payload) {
+    private static final ByteFormat FORMAT = new ByteFormat(1);
+
+    /** The kinds of requests. Their names are sent between nodes. */
+    enum Kind {
+        /** Joins the connection to its partner. The payload is an encoded {@link Pairing}. */
+        PAIR,
+        /** Starts relaying, after both connections are paired. */
+        START,
+        /** Carries bytes from the partner. Without bytes, it checks that the connection still exists. */
+        DATA,
+        /** The partner has sent all its bytes. */
+        END,
+        /** The partner has failed. */
+        RESET
+    }
+
+    /** The responses. Their names are sent between nodes. */
+    enum Reply {
+        OK,
+        /** The client has not yet read the previous bytes, so these were not accepted. The sender repeats them. */
+        BUSY,
+        /** The connection does not exist, or is not in the right state. */
+        GONE,
+        /** The account has too many streams. */
+        LIMIT
+    }
+
+    /** Identifies a connection in the cluster. */
+    record Address(NodeId node, long connection) {}
+
+    /** The partner of a connection, and the account that has activated the stream. */
+    record Pairing(Address partner, String account) {
+        byte[] encode() {
+            return FORMAT.write(out -> {
+                out.writeUTF(partner.node().value());
+                out.writeLong(partner.connection());
+                out.writeUTF(account);
+            });
+        }
+
+        static Pairing decode(byte[] bytes) {
+            return FORMAT.read(
+                    bytes, in -> new Pairing(new Address(new NodeId(in.readUTF()), in.readLong()), in.readUTF()));
+        }
+    }
+
+    byte[] encode() {
+        return FORMAT.write(out -> {
+            out.writeUTF(kind.name());
+            out.writeLong(connection);
+            ByteFormat.bytes(out, payload);
+        });
+    }
+
+    static ProxyMessage decode(byte[] bytes) {
+        return FORMAT.read(
+                bytes, in -> new ProxyMessage(Kind.valueOf(in.readUTF()), in.readLong(), ByteFormat.bytes(in)));
+    }
+}

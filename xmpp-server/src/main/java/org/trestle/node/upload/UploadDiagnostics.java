@@ -1,0 +1,85 @@
+package org.trestle.node.upload;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.regex.Pattern;
+import org.trestle.node.console.Finding;
+import org.trestle.node.diagnostics.alarms.Alarm;
+import org.trestle.node.diagnostics.alarms.AlarmTracker;
+import org.trestle.node.upload.catalog.UploadSettingsStore;
+import org.trestle.node.upload.storage.UploadMaintenance;
+
+/** Reports the problems of uploads on this node, as alarms and as findings of the doctor. */
+public final class UploadDiagnostics implements AlarmTracker.Source {
+    private final String node;
+    private final UploadService uploads;
+
+    /** @param node the name of this node */
+    public UploadDiagnostics(String node, UploadService uploads) {
+        this.node = node;
+        this.uploads = uploads;
+    }
+
+    @Override
+    public List<Alarm> now() {
+        List<Alarm> alarms = new ArrayList<>();
+        String bucketFailure = uploads.bucket.failure();
+        if (bucketFailure != null) {
+            alarms.add(alarm(
+                    Alarm.S3_UNAVAILABLE,
+                    "S3 storage is unavailable: " + bucketFailure
+                            + "; its files cannot be downloaded, and new files stay on the nodes' disks",
+                    "check the S3 server; \"xmpp upload s3 enable\" replaces the URL and the keys"));
+        }
+        UploadMaintenance.Health health = uploads.maintenance.health();
+        if (health.failed() > 0) {
+            alarms.add(
+                    alarm(
+                            Alarm.UPLOADS_AT_RISK,
+                            "cannot restore the copies of " + health.failed() + " uploaded files: " + health.reason(),
+                            "start the nodes that are down, or free disk space; \"xmpp upload del\" removes a file that is lost"));
+        }
+        if (!health.hasSpace() && uploads.isOffered()) {
+            alarms.add(
+                    alarm(
+                            Alarm.UPLOAD_DISK_FULL,
+                            "uploads are refused, because the disk has reached the reserve for the node's other data",
+                            "free disk space, keep files for fewer days with \"xmpp upload limits\", or move them with \"xmpp upload s3 enable\""));
+        }
+        return alarms;
+    }
+
+    private Alarm alarm(String type, String description, String remedy) {
+        return new Alarm(type, node, "error", node + ": " + description, remedy);
+    }
+
+    /** Checks the bucket, which blocks, and returns the findings. */
+    List<Finding> findings() {
+        uploads.bucket.check();
+        List<Finding> findings = new ArrayList<>();
+        now().forEach(alarm ->
+                findings.add(new Finding(Finding.Layer.SERVICE, Set.of(), alarm.description(), alarm.remedy())));
+        UploadSettingsStore.Bucket bucket = uploads.settings.bucket();
+        if (bucket != null && uploads.bucket.failure() == null) {
+            findings.add(Finding.verified(
+                    Finding.Layer.SERVICE, Set.of(), node + " can list the bucket " + bucket.location()));
+        }
+        boolean namesThisNode = uploads.cluster.status().peers().stream()
+                .anyMatch(peer -> peer.id().equals(uploads.cluster.self())
+                        && String.valueOf(uploads.origin())
+                                .matches("https://\\[?"
+                                        + Pattern.quote(peer.client().host()) + "]?(:\\d+)?"));
+        if (namesThisNode
+                && uploads.cluster.status().voters() > 1
+                && uploads.store.totals().files() > 0) {
+            findings.add(new Finding(
+                    Finding.Layer.NAMES,
+                    Set.of(),
+                    "the links to uploaded files name a single node (" + uploads.origin()
+                            + "), so they fail while that node is down",
+                    "set a name that leads to all nodes with \"xmpp upload url https://<name>:<port>\""));
+        }
+        return findings;
+    }
+}

@@ -1,0 +1,118 @@
+package org.trestle.node.upload;
+
+import io.micrometer.core.instrument.Gauge;
+import io.micrometer.core.instrument.MeterRegistry;
+import java.time.Instant;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.time.Timers;
+import org.trestle.net.http.HttpRoute;
+import org.trestle.node.upload.catalog.SlotIssuer;
+import org.trestle.node.upload.catalog.UploadRecord;
+import org.trestle.node.upload.catalog.UploadSettingsStore;
+import org.trestle.node.upload.catalog.UploadStore;
+import org.trestle.node.upload.http.UploadRoute;
+import org.trestle.node.upload.storage.BucketAccess;
+import org.trestle.node.upload.storage.PeerBlobs;
+import org.trestle.node.upload.storage.UploadContents;
+import org.trestle.node.upload.storage.UploadMaintenance;
+import org.trestle.store.blob.DiskBlobStore;
+import org.trestle.xmpp.feature.FileServices;
+import org.trestle.xmpp.jid.BareJid;
+
+/** The upload service of one node. Thread-safe. */
+public final class UploadService implements FileServices.Uploads, AutoCloseable {
+    /** The subdirectory of the data directory that holds this node's copies. */
+    public static final String DIRECTORY = "uploads";
+
+    final Cluster cluster;
+    final UploadStore store;
+    final UploadSettingsStore settings;
+    final BucketAccess bucket;
+    final UploadContents contents;
+    final UploadMaintenance maintenance;
+    final Supplier<Instant> clock;
+
+    private final PeerBlobs peers;
+    private final SlotIssuer slots;
+    private final UploadRoute route;
+    private final Supplier<@Nullable String> defaultOrigin;
+
+    /** @param defaultOrigin supplies the origin of URLs while none is configured, or null if this node serves no HTTPS */
+    public UploadService(
+            Cluster cluster,
+            DiskBlobStore disk,
+            BucketAccess.Connector buckets,
+            Supplier<@Nullable String> defaultOrigin,
+            Timers timers,
+            MeterRegistry registry) {
+        this.cluster = cluster;
+        this.defaultOrigin = defaultOrigin;
+        this.clock = timers::now;
+        store = new UploadStore(cluster.tables());
+        settings = new UploadSettingsStore(cluster.tables());
+        bucket = new BucketAccess(settings, cluster::self, buckets);
+        peers = new PeerBlobs(cluster.rpc(), disk, timers::nanos);
+        contents = new UploadContents(cluster, store, disk, peers, bucket);
+        maintenance = new UploadMaintenance(contents, settings, timers, registry);
+        slots = new SlotIssuer(cluster.tables(), store, settings, clock, registry);
+        route = new UploadRoute(cluster, store, settings, contents, clock, registry);
+        Gauge.builder("upload.files", store, all -> all.totals().files()).register(registry);
+        Gauge.builder(
+                        "upload.underreplicated",
+                        maintenance,
+                        task -> task.health().underReplicated())
+                .register(registry);
+    }
+
+    public HttpRoute route() {
+        return route;
+    }
+
+    /** Returns the origin of the URLs that this node issues, or null if it has none. */
+    @Nullable
+    String origin() {
+        String url = settings.policy().url();
+        return url.isEmpty() ? defaultOrigin.get() : url;
+    }
+
+    /** Returns why this node issues no slots, or null if it does. */
+    @Nullable
+    String whyNotOffered() {
+        if (!settings.policy().enabled()) {
+            return "disabled";
+        }
+        if (cluster.level() < Cluster.RESOURCE_LIMITS) {
+            return "waiting until all nodes have been upgraded";
+        }
+        return origin() == null ? "not offered, because this node serves no HTTPS and no URL is set" : null;
+    }
+
+    public boolean isOffered() {
+        return whyNotOffered() == null;
+    }
+
+    @Override
+    public long maxFileBytes() {
+        return settings.policy().maxFileBytes();
+    }
+
+    @Override
+    public CompletionStage<FileServices.Slot> reserve(
+            BareJid account, String filename, long size, @Nullable String contentType) {
+        String origin = origin();
+        return slots.issue(account, filename, size, contentType)
+                .thenApply(slot -> new FileServices.Slot(
+                        origin + slot.path(), UploadRoute.authorization((UploadRecord.Reserved) slot.state())));
+    }
+
+    @Override
+    public void close() {
+        maintenance.close();
+        route.close();
+        peers.close();
+        store.close();
+    }
+}

@@ -1,0 +1,97 @@
+package org.trestle.node.upload.catalog;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.util.List;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.ByteFormat;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.Tables;
+import org.trestle.store.blob.S3Location;
+
+/** Stores the policy and the bucket of uploads in the replicated state. Thread-safe. */
+public final class UploadSettingsStore {
+    private static final String POLICY_TABLE = "upload-policy";
+    private static final String BUCKET_TABLE = "upload-bucket";
+    private static final String KEY = "settings";
+    private static final ByteFormat BUCKET_FORMAT = new ByteFormat(1);
+
+    private final Tables tables;
+
+    /**
+     * The configured bucket.
+     *
+     * @param enabled whether files belong in the bucket; otherwise they move back to the nodes' disks
+     */
+    public record Bucket(S3Location location, boolean enabled) {}
+
+    public UploadSettingsStore(Tables tables) {
+        this.tables = tables;
+    }
+
+    public UploadPolicy policy() {
+        Row row = tables.get(POLICY_TABLE, KEY);
+        return row == null ? UploadPolicy.DEFAULT : UploadPolicy.decode(row.value());
+    }
+
+    public CompletionStage<Tables.Outcome> save(UploadPolicy policy) {
+        return tables.commit(Change.of().put(POLICY_TABLE, KEY, policy.encode()).build());
+    }
+
+    public @Nullable Bucket bucket() {
+        Row row = tables.get(BUCKET_TABLE, KEY);
+        return row == null
+                ? null
+                : BUCKET_FORMAT.read(
+                        row.value(),
+                        in -> new Bucket(
+                                new S3Location(
+                                        in.readUTF(),
+                                        in.readUTF(),
+                                        in.readUTF(),
+                                        in.readUTF(),
+                                        in.readUTF(),
+                                        new String(ByteFormat.bytes(in), UTF_8)),
+                                in.readBoolean()));
+    }
+
+    public CompletionStage<Tables.Outcome> save(Bucket bucket) {
+        S3Location location = bucket.location();
+        byte[] value = BUCKET_FORMAT.write(out -> {
+            for (String field : List.of(
+                    location.endpoint(),
+                    location.prefix(),
+                    location.region(),
+                    location.accessKey(),
+                    location.secretKey())) {
+                out.writeUTF(field);
+            }
+            ByteFormat.bytes(out, location.trust().getBytes(UTF_8));
+            out.writeBoolean(bucket.enabled());
+        });
+        return tables.commit(Change.of().put(BUCKET_TABLE, KEY, value).build());
+    }
+
+    public CompletionStage<Tables.Outcome> removeBucket() {
+        return tables.commit(Change.of().delete(BUCKET_TABLE, KEY).build());
+    }
+
+    /** Returns the secrets that support bundles must not contain. */
+    public List<String> secrets() {
+        Bucket bucket = bucket();
+        return bucket == null ? List.of() : List.of(bucket.location().secretKey());
+    }
+
+    /** Calls {@code changed}, which must not block, after each change. */
+    public Subscription onChange(Runnable changed) {
+        Subscription policy = tables.watch(POLICY_TABLE, (before, after) -> changed.run());
+        Subscription bucket = tables.watch(BUCKET_TABLE, (before, after) -> changed.run());
+        return () -> {
+            policy.close();
+            bucket.close();
+        };
+    }
+}

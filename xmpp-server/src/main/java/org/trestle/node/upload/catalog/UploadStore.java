@@ -1,0 +1,155 @@
+package org.trestle.node.upload.catalog;
+
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.UnreadableException;
+
+/**
+ * Stores the {@link UploadRecord}s in a table of account data, so that they are deleted with their account. It keeps an
+ * index by ID, because a URL must not reveal the account, and the totals for the quotas. Thread-safe.
+ */
+public final class UploadStore implements AutoCloseable {
+    public static final String TABLE = Accounts.DATA_TABLE_PREFIX + "uploads";
+
+    private static final int DELETE_BATCH_ROWS = 100;
+
+    private final Tables tables;
+    private final Object lock = new Object();
+    private final Map<String, Indexed> byId = new ConcurrentHashMap<>();
+    private final Map<String, Totals> byAccount = new ConcurrentHashMap<>();
+    private final Subscription subscription;
+    private volatile Totals total = Totals.NONE;
+
+    /** The number and the total size of some slots and files. */
+    public record Totals(int files, long bytes) {
+        static final Totals NONE = new Totals(0, 0);
+
+        private Totals plus(int sign, long size) {
+            return new Totals(files + sign, bytes + sign * size);
+        }
+    }
+
+    private record Indexed(String key, long size) {}
+
+    public UploadStore(Tables tables) {
+        this.tables = tables;
+        this.subscription = tables.watch(TABLE, this::index);
+        synchronized (lock) {
+            tables.rows(TABLE).forEach(row -> index(null, row));
+        }
+    }
+
+    private void index(@Nullable Row before, @Nullable Row after) {
+        Row row = after == null ? before : after;
+        UploadRecord upload = decode(row);
+        if (row == null || upload == null) {
+            return;
+        }
+        synchronized (lock) {
+            Indexed previous = after == null
+                    ? byId.remove(upload.id())
+                    : byId.put(upload.id(), new Indexed(row.key(), upload.size()));
+            if (previous != null) {
+                count(upload.account(), -1, previous.size());
+            }
+            if (after != null) {
+                count(upload.account(), 1, upload.size());
+            }
+        }
+    }
+
+    private void count(String account, int sign, long size) {
+        Totals now = totals(account).plus(sign, size);
+        if (now.files() == 0) {
+            byAccount.remove(account);
+        } else {
+            byAccount.put(account, now);
+        }
+        total = total.plus(sign, size);
+    }
+
+    /** Decodes a row, or returns null if there is none or a later release has written it. */
+    public static @Nullable UploadRecord decode(@Nullable Row row) {
+        try {
+            return row == null ? null : UploadRecord.decode(row);
+        } catch (UnreadableException unreadable) {
+            return null;
+        }
+    }
+
+    public @Nullable UploadRecord get(String id) {
+        Indexed indexed = byId.get(id);
+        return indexed == null ? null : decode(tables.get(TABLE, indexed.key()));
+    }
+
+    /** Returns a snapshot of all uploads, ordered by account. Each is decoded when the stream reaches it. */
+    public Stream<UploadRecord> all() {
+        return decoded(tables.rows(TABLE));
+    }
+
+    public Stream<UploadRecord> of(String account) {
+        return decoded(tables.rows(TABLE, account + "/"));
+    }
+
+    private static Stream<UploadRecord> decoded(List<Row> rows) {
+        return rows.stream().map(UploadStore::decode).filter(Objects::nonNull);
+    }
+
+    public Totals totals() {
+        return total;
+    }
+
+    public Totals totals(String account) {
+        return byAccount.getOrDefault(account, Totals.NONE);
+    }
+
+    /** Writes a record if its row still has the record's version, and completes with whether it did. */
+    public CompletionStage<Boolean> save(UploadRecord upload) {
+        return tables.commit(Change.of()
+                        .put(TABLE, upload.key(), upload.encode(), upload.version())
+                        .build())
+                .thenApply(Tables.Outcome::applied);
+    }
+
+    /** Deletes records in whatever state they are. Their content is removed by the nodes that hold it. */
+    public CompletionStage<Void> delete(List<UploadRecord> uploads) {
+        CompletionStage<Void> done = CompletableFuture.completedFuture(null);
+        for (int from = 0; from < uploads.size(); from += DELETE_BATCH_ROWS) {
+            Change.Builder change = Change.of();
+            uploads.subList(from, Math.min(uploads.size(), from + DELETE_BATCH_ROWS))
+                    .forEach(upload -> change.delete(TABLE, upload.key()));
+            done = done.thenCompose(previous -> tables.commit(change.build())).thenAccept(outcome -> {});
+        }
+        return done;
+    }
+
+    /**
+     * Reports the previous state of each stored file whose row changes or is deleted, on the apply thread. Old changes are
+     * reported again while the log is replayed, so the listener must not act on them without reading the current state.
+     */
+    public Subscription onReplaced(Consumer<UploadRecord.Stored> listener) {
+        return tables.watch(TABLE, (before, after) -> {
+            UploadRecord previous = decode(before);
+            if (previous != null && previous.state() instanceof UploadRecord.Stored stored) {
+                listener.accept(stored);
+            }
+        });
+    }
+
+    @Override
+    public void close() {
+        subscription.close();
+    }
+}

@@ -1,0 +1,79 @@
+package org.trestle.node.upload.http;
+
+import java.io.DataInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.trestle.net.http.BodySource;
+import org.trestle.node.upload.catalog.UploadRecord;
+import org.trestle.node.upload.storage.BlockingCalls;
+import org.trestle.store.blob.ChecksumException;
+
+/** Supplies one range of a stored file. Its stages run one after another, which orders all access to its fields. */
+final class FileDownload implements BodySource {
+    private static final int PIECE_BYTES = 64 * 1024;
+
+    private final TransferContext context;
+    private final UploadRecord upload;
+    private final InputStream content;
+    private final long length;
+    private final Runnable endTransfer;
+    private long remainingBytes;
+    private byte @Nullable [] prefetched;
+
+    FileDownload(
+            TransferContext context,
+            UploadRecord upload,
+            UploadRecord.Stored file,
+            ByteRange range,
+            Runnable endTransfer) {
+        this.context = context;
+        this.upload = upload;
+        this.content = context.contents().open(upload, file, range.offset());
+        this.length = range.length();
+        this.remainingBytes = length;
+        this.endTransfer = endTransfer;
+    }
+
+    /** Reads the first piece before the status is chosen, so that an unavailable file gets an error and not a truncated body. */
+    CompletionStage<Void> prefetch() {
+        return next().thenAccept(piece -> prefetched = piece);
+    }
+
+    @Override
+    public long length() {
+        return length;
+    }
+
+    @Override
+    public CompletionStage<byte[]> next() {
+        byte[] ready = prefetched;
+        prefetched = null;
+        return ready != null
+                ? CompletableFuture.completedFuture(ready)
+                : BlockingCalls.submit(context.readExecutor(), this::read);
+    }
+
+    private byte[] read() throws IOException {
+        byte[] piece = new byte[(int) Math.min(PIECE_BYTES, remainingBytes)];
+        try {
+            new DataInputStream(content).readFully(piece);
+        } catch (IOException failure) {
+            context.failures().increment();
+            if (failure instanceof ChecksumException) {
+                context.contents().suspect(upload);
+            }
+            throw failure;
+        }
+        remainingBytes -= piece.length;
+        context.sentBytes().increment(piece.length);
+        return piece;
+    }
+
+    @Override
+    public void close() {
+        context.release(content, endTransfer);
+    }
+}

@@ -1,0 +1,141 @@
+package org.trestle.node.upload.http;
+
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.io.IOException;
+import java.time.Instant;
+import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.Failures;
+import org.trestle.net.http.BodySink;
+import org.trestle.net.http.HttpAnswer;
+import org.trestle.net.http.HttpRoute;
+import org.trestle.node.upload.catalog.SlotIssuer;
+import org.trestle.node.upload.catalog.UploadRecord;
+import org.trestle.node.upload.storage.BlockingCalls;
+import org.trestle.node.upload.storage.UploadContents;
+import org.trestle.store.blob.DiskBlobStore;
+import org.trestle.store.blob.NoSpaceException;
+
+/**
+ * Receives the body of one PUT request. It answers 201 only after the content is on this node's disk, a second node or the
+ * bucket has it too, and the record is committed. Its stages run one after another, which orders all access to its fields.
+ */
+final class UploadReceiver implements BodySink {
+    private static final Logger LOG = LoggerFactory.getLogger(UploadReceiver.class);
+
+    private final TransferContext context;
+    private final UploadRecord slot;
+    private final String blob;
+    private final Runnable endTransfer;
+    private final BooleanSupplier mayLog;
+    private DiskBlobStore.@Nullable Staged staged;
+
+    /** @param mayLog limits the rate of this client's warnings */
+    UploadReceiver(TransferContext context, UploadRecord slot, Runnable endTransfer, BooleanSupplier mayLog) {
+        this.context = context;
+        this.slot = slot;
+        this.blob = context.contents().newBlobName(slot);
+        this.endTransfer = endTransfer;
+        this.mayLog = mayLog;
+    }
+
+    @Override
+    public CompletionStage<Void> write(byte[] piece) {
+        return BlockingCalls.submit(context.diskExecutor(), () -> {
+                    if (staged == null) {
+                        staged = context.contents().disk().stage(blob, slot.size());
+                    }
+                    staged.append(piece);
+                    context.receivedBytes().increment(piece.length);
+                    return true;
+                })
+                .thenCompose(written -> extendSlot());
+    }
+
+    /** Extends the slot when half of its lifetime has passed, so that a slow upload keeps its share of the quotas. */
+    private CompletionStage<Void> extendSlot() {
+        UploadRecord current = context.store().get(slot.id());
+        if (current == null || !(current.state() instanceof UploadRecord.Reserved reserved)) {
+            return CompletableFuture.failedFuture(slotLost());
+        }
+        Instant now = context.clock().get();
+        if (now.plus(SlotIssuer.SLOT_LIFETIME.dividedBy(2)).isBefore(reserved.deadline())) {
+            return CompletableFuture.completedFuture(null);
+        }
+        // A conflict means that the slot has been extended, used or deleted. The next piece finds out which.
+        return context.store()
+                .save(current.with(new UploadRecord.Reserved(reserved.token(), now.plus(SlotIssuer.SLOT_LIFETIME))))
+                .thenAccept(saved -> {});
+    }
+
+    private static HttpRoute.RefusedException slotLost() {
+        return new HttpRoute.RefusedException(UploadRoute.error(
+                HttpResponseStatus.CONFLICT, "this slot has been used or has expired; request a new one"));
+    }
+
+    @Override
+    public CompletionStage<HttpAnswer> finish() {
+        return BlockingCalls.submit(context.commitExecutor(), this::store);
+    }
+
+    private HttpAnswer store() throws IOException, HttpRoute.RefusedException {
+        UploadContents contents = context.contents();
+        String sha256 = Objects.requireNonNull(staged).publish();
+        boolean keepLocalCopy = false;
+        try {
+            UploadRecord.Stored file = contents.replicate(blob, slot.size(), sha256);
+            // If a commit times out it may still take effect, so the copy stays until it is known to be an orphan.
+            keepLocalCopy = !file.inS3();
+            if (!commit(file)) {
+                keepLocalCopy = false;
+                throw slotLost();
+            }
+        } finally {
+            if (!keepLocalCopy) {
+                contents.disk().delete(blob);
+            }
+        }
+        BlockingCalls.await(context.cluster().tables().awaitAppliedEverywhere().exceptionally(unreachable -> null));
+        return UploadRoute.withCors(HttpAnswer.empty(HttpResponseStatus.CREATED));
+    }
+
+    private boolean commit(UploadRecord.Stored file) throws IOException {
+        UploadRecord current = context.store().get(slot.id());
+        return current != null
+                && current.stored() == null
+                && BlockingCalls.await(context.store().save(current.with(file)));
+    }
+
+    @Override
+    public HttpAnswer failureResponse(Throwable failure) {
+        Throwable cause = Failures.cause(failure);
+        if (cause instanceof HttpRoute.RefusedException refused) {
+            return refused.response();
+        }
+        context.failures().increment();
+        if (mayLog.getAsBoolean()) {
+            LOG.warn("cannot store an upload of {}: {}", slot.account(), Failures.describe(cause));
+        }
+        return cause instanceof NoSpaceException
+                ? UploadRoute.error(
+                        HttpResponseStatus.INSUFFICIENT_STORAGE,
+                        "the server has no disk space for this file; ask its administrator")
+                : UploadRoute.error(
+                        HttpResponseStatus.SERVICE_UNAVAILABLE,
+                        "the server cannot store this file safely now; retry in a moment");
+    }
+
+    @Override
+    public void close() {
+        if (staged == null) {
+            endTransfer.run();
+        } else {
+            context.release(staged, endTransfer);
+        }
+    }
+}

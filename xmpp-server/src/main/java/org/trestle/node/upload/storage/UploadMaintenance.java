@@ -1,0 +1,195 @@
+package org.trestle.node.upload.storage;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import java.io.IOException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Iterator;
+import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.time.Timers;
+import org.trestle.node.upload.catalog.UploadPolicy;
+import org.trestle.node.upload.catalog.UploadRecord;
+import org.trestle.node.upload.catalog.UploadSettingsStore;
+
+/** Runs expiry, repair and the removal of orphans on one background thread, while the node serves. Thread-safe. */
+public final class UploadMaintenance implements AutoCloseable {
+    private static final Duration TICK = Duration.ofSeconds(5);
+    private static final Duration PASS_INTERVAL = Duration.ofSeconds(30);
+    private static final Duration DISK_SCAN_INTERVAL = Duration.ofMinutes(10);
+    private static final Duration BUCKET_SCAN_INTERVAL = Duration.ofHours(6);
+    private static final int MAX_EXPIRED_PER_PASS = 10_000;
+
+    private final UploadContents contents;
+    private final Cluster cluster;
+    private final UploadSettingsStore settings;
+    private final Timers timers;
+    private final TaskMonitor monitor;
+    private final UploadRepairer repairer;
+    private final OrphanCollector orphans;
+    private final ExecutorService executor = BlockingCalls.newExecutor("upload-maintenance", 1);
+    private final AtomicBoolean queued = new AtomicBoolean();
+    private final AtomicBoolean passWanted = new AtomicBoolean(true);
+    private final List<Subscription> subscriptions = new CopyOnWriteArrayList<>();
+    private volatile Health health = new Health(0, 0, "", true);
+
+    // These fields are confined to the maintenance thread.
+    private List<Object> aliveAtLastPass = List.of();
+    private long nextPassNanos;
+    private long nextDiskScanNanos;
+    private long nextBucketScanNanos;
+
+    /**
+     * What the latest pass has found.
+     *
+     * @param underReplicated the files that had fewer copies than they should
+     * @param failed the files that this node should have copied, but could not
+     * @param reason the cause of one of these failures
+     * @param hasSpace whether this node's disk can take a file of the maximum size
+     */
+    public record Health(int underReplicated, int failed, String reason, boolean hasSpace) {}
+
+    public UploadMaintenance(
+            UploadContents contents, UploadSettingsStore settings, Timers timers, MeterRegistry registry) {
+        this.contents = contents;
+        this.cluster = contents.cluster;
+        this.settings = settings;
+        this.timers = timers;
+        this.monitor = new TaskMonitor("upload-maintenance", registry);
+        this.repairer = new UploadRepairer(contents);
+        this.orphans = new OrphanCollector(contents, repairer);
+        nextPassNanos = timers.nanos();
+        nextDiskScanNanos = nextPassNanos;
+        nextBucketScanNanos = nextPassNanos;
+    }
+
+    public void start() {
+        subscriptions.add(settings.onChange(this::requestPass));
+        subscriptions.add(contents.store.onReplaced(previous -> {
+            orphans.release(previous);
+            schedule();
+        }));
+        tick();
+    }
+
+    private void tick() {
+        if (!executor.isShutdown()) {
+            schedule();
+            timers.after(TICK, this::tick);
+        }
+    }
+
+    /** Starts a pass over all files without waiting for the next interval. */
+    public void requestPass() {
+        passWanted.set(true);
+        schedule();
+    }
+
+    private void schedule() {
+        if (queued.compareAndSet(false, true)) {
+            BlockingCalls.submit(executor, this::run).whenComplete((ran, failure) -> {
+                // The alarm for a lost quorum already explains a failure of a node that is not serving.
+                if (failure != null && cluster.serving() && !executor.isShutdown()) {
+                    monitor.failed(failure);
+                } else if (failure == null && ran) {
+                    monitor.succeeded();
+                }
+            });
+        }
+    }
+
+    public Health health() {
+        return health;
+    }
+
+    /** Does what is due, and returns whether that included a pass. */
+    private boolean run() throws IOException {
+        queued.set(false);
+        contents.peers.discardAbandoned();
+        if (!cluster.serving() || cluster.level() < Cluster.RESOURCE_LIMITS) {
+            return false;
+        }
+        long now = timers.nanos();
+        // A change of either value means that a node has failed, has returned, or has been down for long.
+        List<Object> alive = List.of(repairer.aliveNodes(), cluster.status().votersUp());
+        boolean due = passWanted.getAndSet(false) || now - nextPassNanos >= 0 || !alive.equals(aliveAtLastPass);
+        if (due) {
+            aliveAtLastPass = alive;
+            nextPassNanos = now + PASS_INTERVAL.toNanos();
+            contents.bucket.check();
+            pass();
+        }
+        if (orphans.hasReleased()) {
+            orphans.deleteReleased();
+        }
+        if (now - nextDiskScanNanos >= 0) {
+            nextDiskScanNanos = now + DISK_SCAN_INTERVAL.toNanos();
+            orphans.scanDisk(now);
+        }
+        if (now - nextBucketScanNanos >= 0
+                && isLeader()
+                && contents.bucket.isConfigured()
+                && contents.bucket.failure() == null) {
+            nextBucketScanNanos = now + BUCKET_SCAN_INTERVAL.toNanos();
+            orphans.scanBucket(now);
+        }
+        return due;
+    }
+
+    private boolean isLeader() {
+        return cluster.self().equals(cluster.status().leader());
+    }
+
+    private void pass() throws IOException {
+        repairer.beginPass();
+        UploadPolicy policy = settings.policy();
+        Instant now = timers.now();
+        if (isLeader()) {
+            BlockingCalls.await(contents.store.delete(contents.store
+                    .all()
+                    .filter(upload -> upload.expiry(policy).isBefore(now))
+                    .limit(MAX_EXPIRED_PER_PASS)
+                    .toList()));
+        }
+        int underReplicated = 0;
+        int failed = 0;
+        String reason = "";
+        for (Iterator<UploadRecord> all = contents.store.all().iterator();
+                all.hasNext() && cluster.serving() && !executor.isShutdown(); ) {
+            // Copying takes time, so the snapshot's record may be out of date.
+            UploadRecord upload = contents.store.get(all.next().id());
+            if (upload != null
+                    && upload.state() instanceof UploadRecord.Stored file
+                    && upload.expiry(policy).isAfter(now)) {
+                underReplicated += repairer.isSafe(file) ? 0 : 1;
+                try {
+                    repairer.repair(upload, file);
+                } catch (IOException failure) {
+                    failed++;
+                    reason = Failures.describe(failure);
+                }
+            }
+        }
+        contents.suspects.removeIf(id -> !isHeldHere(id));
+        health = new Health(underReplicated, failed, reason, contents.disk.freeBytes() >= policy.maxFileBytes());
+    }
+
+    private boolean isHeldHere(String id) {
+        UploadRecord upload = contents.store.get(id);
+        return upload != null
+                && upload.state() instanceof UploadRecord.Stored file
+                && file.holders().contains(cluster.self());
+    }
+
+    @Override
+    public void close() {
+        subscriptions.forEach(Subscription::close);
+        executor.shutdownNow();
+    }
+}

@@ -1,0 +1,167 @@
+package org.trestle.node.upload.storage;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.node.upload.catalog.UploadRecord;
+import org.trestle.store.blob.ChecksumException;
+import org.trestle.store.blob.NoSpaceException;
+import org.trestle.store.blob.VerifyingInputStream;
+
+/**
+ * Brings the copies of each file to where they belong: on two nodes, or in the bucket. Every node does its own part, one
+ * file at a time, and a conditional commit settles races. A copy is always complete before the record names it, and is
+ * deleted only after the record has stopped naming it. Confined to the maintenance thread.
+ */
+final class UploadRepairer {
+    /** A node that is down for longer than this loses its files to the others. A restart takes less time. */
+    static final Duration HOLDER_TIMEOUT = Duration.ofMinutes(1);
+
+    private final UploadContents contents;
+    private final Cluster cluster;
+
+    /** For each file that lacks a copy, the number of passes in which it has lacked one. */
+    private Map<String, Integer> waited = new HashMap<>();
+
+    private Map<String, Integer> stillWaiting = new HashMap<>();
+    private Set<NodeId> alive = Set.of();
+
+    UploadRepairer(UploadContents contents) {
+        this.contents = contents;
+        this.cluster = contents.cluster;
+    }
+
+    /** Returns the voting members whose copies count. */
+    Set<NodeId> aliveNodes() {
+        return cluster.status().peers().stream()
+                .filter(peer -> peer.voting()
+                        && (peer.up()
+                                || (peer.lastHeard() != null && peer.lastHeard().compareTo(HOLDER_TIMEOUT) < 0)))
+                .map(ClusterStatus.Peer::id)
+                .collect(Collectors.toSet());
+    }
+
+    void beginPass() {
+        waited = stillWaiting;
+        stillWaiting = new HashMap<>();
+        alive = aliveNodes();
+    }
+
+    /** Returns whether a file is in the bucket, or on as many nodes as it should be. */
+    boolean isSafe(UploadRecord.Stored file) {
+        return file.inS3() || liveHolders(file).size() >= wantedCopies();
+    }
+
+    private int wantedCopies() {
+        return Math.max(1, Math.min(UploadContents.COPIES, alive.size()));
+    }
+
+    private List<NodeId> liveHolders(UploadRecord.Stored file) {
+        return file.holders().stream().filter(alive::contains).toList();
+    }
+
+    /** Does this node's part for one file. */
+    void repair(UploadRecord upload, UploadRecord.Stored file) throws IOException {
+        NodeId self = cluster.self();
+        List<NodeId> holders = liveHolders(file);
+        boolean toBucket = contents.bucket.isEnabled();
+        if (toBucket && file.inS3()) {
+            if (holders.contains(self)) {
+                save(upload, file.at(List.of(), true));
+            }
+        } else if (holders.contains(self)) {
+            ensureLocalCopy(upload, file);
+            if (toBucket && contents.bucket.failure() == null && isFirstHolderUp(file)) {
+                moveToBucket(upload, file);
+            } else if (file.inS3() && holders.size() >= wantedCopies()) {
+                save(upload, file.at(holders, false));
+            }
+        } else if (holders.size() < wantedCopies() && isOwnTurn(upload, file, holders)) {
+            ensureLocalCopy(upload, file);
+            // A node that is down stays in the record for as long as its copy is needed, because it may return.
+            List<NodeId> now = new ArrayList<>(
+                    holders.size() + 1 < UploadContents.COPIES ? membersAmong(file.holders()) : holders);
+            now.add(self);
+            save(upload, file.at(now, file.inS3() && holders.size() + 1 < wantedCopies()));
+        }
+    }
+
+    private boolean isFirstHolderUp(UploadRecord.Stored file) {
+        return contents.rankedNodes(file.blob()).stream()
+                .filter(file.holders()::contains)
+                .findFirst()
+                .filter(cluster.self()::equals)
+                .isPresent();
+    }
+
+    private List<NodeId> membersAmong(List<NodeId> nodes) {
+        return cluster.status().peers().stream()
+                .map(ClusterStatus.Peer::id)
+                .filter(nodes::contains)
+                .toList();
+    }
+
+    /** The highest-ranked nodes copy first. With each pass that changes nothing one more node tries, because a disk may be full. */
+    private boolean isOwnTurn(UploadRecord upload, UploadRecord.Stored file, List<NodeId> holders) throws IOException {
+        int passes = waited.getOrDefault(upload.id(), 0);
+        stillWaiting.put(upload.id(), passes + 1);
+        int rank = contents.rankedNodes(file.blob()).stream()
+                .filter(node -> !holders.contains(node))
+                .toList()
+                .indexOf(cluster.self());
+        return rank >= 0
+                && (rank < wantedCopies() - holders.size() + passes
+                        || contents.disk.size(file.blob()) == upload.size());
+    }
+
+    private void moveToBucket(UploadRecord upload, UploadRecord.Stored file) throws IOException {
+        try {
+            if (contents.copyToBucket(file, upload.size())) {
+                save(upload, file.at(List.of(), true));
+            }
+        } catch (ChecksumException damaged) {
+            contents.suspect(upload);
+            throw damaged;
+        }
+    }
+
+    /** Fetches a copy if this node's is missing, truncated or suspect. A damaged copy is replaced only by a verified one. */
+    private void ensureLocalCopy(UploadRecord upload, UploadRecord.Stored file) throws IOException {
+        boolean trusted = file.holders().contains(cluster.self()) && !contents.suspects.contains(upload.id());
+        if (trusted && contents.disk.size(file.blob()) == upload.size()) {
+            return;
+        }
+        IOException failure = null;
+        for (UploadContents.Source source : contents.sources(upload, file)) {
+            try (InputStream content = new VerifyingInputStream(source.open(0), upload.size(), file.sha256())) {
+                contents.disk.put(file.blob(), upload.size(), content);
+                contents.suspects.remove(upload.id());
+                return;
+            } catch (NoSpaceException full) {
+                throw full;
+            } catch (IOException unusable) {
+                failure = failure == null || unusable instanceof ChecksumException ? unusable : failure;
+            }
+        }
+        throw Objects.requireNonNull(failure);
+    }
+
+    private void save(UploadRecord upload, UploadRecord.Stored file) throws IOException {
+        if (!BlockingCalls.await(contents.store.save(upload.with(file)))) {
+            UploadRecord current = contents.store.get(upload.id());
+            if (current != null && current.state() instanceof UploadRecord.Stored changed) {
+                repair(current, changed);
+            }
+        }
+    }
+}

@@ -1,0 +1,100 @@
+package org.trestle.xmpp.feature.upload;
+
+import java.math.BigInteger;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.feature.DiscoInfo;
+import org.trestle.xmpp.feature.Feature;
+import org.trestle.xmpp.feature.FeatureContext;
+import org.trestle.xmpp.feature.FeatureInfo;
+import org.trestle.xmpp.feature.FileServices;
+import org.trestle.xmpp.feature.IqRequest;
+import org.trestle.xmpp.feature.SubdomainService;
+import org.trestle.xmpp.form.DataForm;
+import org.trestle.xmpp.form.Field;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.StanzaError;
+import org.trestle.xmpp.xml.Element;
+
+/** Implements service discovery and slot requests of XEP-0363 at the {@code upload} subdomain of each local domain. */
+public final class UploadFeature implements Feature {
+    private static final String NAMESPACE = FileServices.Uploads.NAMESPACE;
+
+    @Override
+    public FeatureInfo info() {
+        return new FeatureInfo("XEP-0363", "HTTP File Upload", "1.1.0");
+    }
+
+    @Override
+    public void install(FeatureContext context) {
+        FileServices files = context.services().services().files();
+        SubdomainService.install(
+                context,
+                "upload",
+                NAMESPACE,
+                () -> describe(files.uploads()),
+                (request, account) -> requestSlot(files.uploads(), request, account));
+    }
+
+    private static @Nullable DiscoInfo describe(FileServices.@Nullable Uploads uploads) {
+        return uploads == null
+                ? null
+                : new DiscoInfo(
+                        List.of(new DiscoInfo.Identity("store", "file", "HTTP File Upload")),
+                        Set.of(DiscoInfo.INFO, NAMESPACE),
+                        List.of(DataForm.result(
+                                NAMESPACE,
+                                List.of(Field.result(
+                                        "max-file-size", List.of(Long.toString(uploads.maxFileBytes())))))));
+    }
+
+    private static void requestSlot(FileServices.@Nullable Uploads uploads, IqRequest request, BareJid account) {
+        Element element = request.element();
+        String filename = element.attribute("filename");
+        String size = String.valueOf(element.attribute("size")).strip();
+        if (uploads == null || request.iq().type() != Iq.Type.GET || !element.is("request", NAMESPACE)) {
+            request.refuse(StanzaError.of(StanzaError.Condition.SERVICE_UNAVAILABLE));
+        } else if (filename == null || filename.isEmpty() || !size.matches("\\+?0{0,20}[1-9][0-9]{0,30}")) {
+            request.refuse(StanzaError.of(
+                    StanzaError.Condition.BAD_REQUEST,
+                    "a slot request needs a file name, and a size of at least one byte"));
+        } else if (new BigInteger(size).compareTo(BigInteger.valueOf(uploads.maxFileBytes())) > 0) {
+            request.refuse(tooLarge(uploads.maxFileBytes()));
+        } else {
+            uploads.reserve(account, filename, Long.parseLong(size), element.attribute("content-type"))
+                    .whenComplete((slot, failure) -> {
+                        if (failure == null) {
+                            request.answer(element(slot));
+                        } else {
+                            request.refuse(SubdomainService.errorOf(failure));
+                        }
+                    });
+        }
+    }
+
+    private static StanzaError tooLarge(long maxBytes) {
+        return new StanzaError(
+                StanzaError.Type.MODIFY,
+                StanzaError.Condition.NOT_ACCEPTABLE,
+                "the file is too large; the limit is " + maxBytes + " bytes",
+                Element.of("file-too-large", NAMESPACE)
+                        .child("max-file-size", Long.toString(maxBytes))
+                        .build());
+    }
+
+    private static Element element(FileServices.Slot slot) {
+        Element header = Element.of("header", NAMESPACE)
+                .attribute("name", "Authorization")
+                .text(slot.authorization())
+                .build();
+        return Element.of("slot", NAMESPACE)
+                .child(Element.of("put", NAMESPACE)
+                        .attribute("url", slot.url())
+                        .child(header)
+                        .build())
+                .child(Element.of("get", NAMESPACE).attribute("url", slot.url()).build())
+                .build();
+    }
+}

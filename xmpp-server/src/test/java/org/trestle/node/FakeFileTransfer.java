@@ -1,0 +1,74 @@
+package org.trestle.node;
+
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.node.socks.SocksCommands;
+import org.trestle.node.socks.SocksProxy;
+import org.trestle.node.upload.UploadCommands;
+import org.trestle.node.upload.UploadDiagnostics;
+import org.trestle.node.upload.UploadService;
+import org.trestle.node.upload.catalog.UploadRecord;
+import org.trestle.node.upload.catalog.UploadStore;
+import org.trestle.store.blob.DiskBlobStore;
+import org.trestle.xmpp.feature.FileServices;
+
+/** The commands for file transfer of a {@link FakeNode}. A directory takes the place of every bucket. */
+final class FakeFileTransfer {
+    private FakeFileTransfer() {}
+
+    static UploadCommands uploads(Cluster cluster, Path data) {
+        try {
+            UploadService service = new UploadService(
+                    upgraded(cluster),
+                    new DiskBlobStore(data.resolve(UploadService.DIRECTORY), () -> Long.MAX_VALUE),
+                    location -> new DiskBlobStore(data.resolve("bucket"), () -> Long.MAX_VALUE),
+                    () -> "https://xmpp1.example.com:8443",
+                    new FrozenTimers(),
+                    new SimpleMeterRegistry());
+            return new UploadCommands(service, new UploadDiagnostics("xmpp1", service));
+        } catch (IOException failure) {
+            throw new UncheckedIOException(failure);
+        }
+    }
+
+    static SocksCommands socks(Cluster cluster) {
+        return new SocksCommands(new SocksProxy(
+                upgraded(cluster),
+                outside -> new FileServices.StreamHost("xmpp1.example.com", 8443),
+                new FrozenTimers(),
+                new SimpleMeterRegistry()));
+    }
+
+    /** Returns a view of the cluster at the feature level that file transfer needs. */
+    private static Cluster upgraded(Cluster cluster) {
+        return (Cluster) java.lang.reflect.Proxy.newProxyInstance(
+                Cluster.class.getClassLoader(),
+                new Class<?>[] {Cluster.class},
+                (proxy, method, arguments) ->
+                        method.getName().equals("level") ? Cluster.RESOURCE_LIMITS : method.invoke(cluster, arguments));
+    }
+
+    static void addFiles(Cluster cluster) {
+        UploadRecord.Stored content = new UploadRecord.Stored("some-blob", "", List.of(cluster.self()), false);
+        Instant now = new FrozenTimers().now();
+        try (UploadStore store = new UploadStore(cluster.tables())) {
+            store.save(new UploadRecord(
+                    "alice@example.com",
+                    "1".repeat(32),
+                    "my photo.jpg",
+                    "image/jpeg",
+                    2_500_000,
+                    now,
+                    content,
+                    Change.ABSENT));
+            store.save(new UploadRecord(
+                    "alice@example.com", "2".repeat(32), "notes.txt", "text/plain", 512, now, content, Change.ABSENT));
+        }
+    }
+}

@@ -1,0 +1,199 @@
+package org.trestle.node.upload;
+
+import static org.junit.jupiter.api.Assertions.assertArrayEquals;
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+import static org.trestle.node.upload.UploadCluster.ALICE;
+import static org.trestle.node.upload.UploadCluster.content;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Objects;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.net.http.HttpLimits;
+import org.trestle.node.diagnostics.alarms.Alarm;
+import org.trestle.node.upload.catalog.UploadRecord;
+import org.trestle.node.upload.catalog.UploadSettingsStore;
+import org.trestle.node.upload.catalog.UploadStore;
+import org.trestle.store.blob.S3Location;
+import org.trestle.xmpp.feature.FileServices;
+
+/** Tests where the copies of a file are after failures of nodes, disks and the bucket. */
+final class UploadReplicationTest {
+    private static final byte[] CONTENT = content(700_000);
+    private static final S3Location LOCATION = S3Location.of("https://s3.example.com/files", null, "key", "secret", "");
+
+    private UploadCluster cluster;
+
+    @BeforeEach
+    void start(@TempDir Path directory) throws Exception {
+        cluster = new UploadCluster(directory, 3, HttpLimits.DEFAULT);
+    }
+
+    @AfterEach
+    void stop() {
+        cluster.close();
+    }
+
+    private void assertServedEverywhere(String path) throws Exception {
+        for (UploadCluster.Node node : cluster.nodes) {
+            if (node.member.up) {
+                assertArrayEquals(CONTENT, node.get(path).body());
+                assertArrayEquals(
+                        Arrays.copyOfRange(CONTENT, 300_000, 700_000),
+                        node.get(path, "Range", "bytes=300000-").body());
+            }
+        }
+    }
+
+    private UploadRecord.Stored onlyFile() {
+        return Objects.requireNonNull(
+                cluster.node(0).service.store.all().findFirst().orElseThrow().stored());
+    }
+
+    private void useBucket(boolean enabled) {
+        cluster.node(0).service.settings.save(new UploadSettingsStore.Bucket(LOCATION, enabled));
+    }
+
+    @Test
+    void aFileSurvivesItsNodeAndGetsANewCopy() throws Exception {
+        FileServices.Slot slot = cluster.node(0).slot(ALICE, "a", CONTENT.length, null);
+        assertEquals(201, cluster.node(1).put(slot, CONTENT));
+        assertEquals(2, cluster.holders().size());
+        assertServedEverywhere(slot.url());
+
+        cluster.node(1).member.up = false;
+        assertServedEverywhere(slot.url());
+        cluster.await(
+                "both other nodes hold it",
+                () -> !onlyFile().holders().contains(cluster.node(1).member.self()));
+        assertEquals(2, cluster.holders().size());
+
+        cluster.node(1).member.up = true;
+        cluster.await(
+                "the surplus copy is deleted", () -> cluster.node(1).files().isEmpty());
+        assertServedEverywhere(slot.url());
+    }
+
+    @Test
+    void anUploadFailsUnlessASecondNodeStoresIt() throws Exception {
+        cluster.node(1).member.up = false;
+        cluster.node(2).freeBytes = 0;
+        FileServices.Slot slot = cluster.node(0).slot(ALICE, "a", CONTENT.length, null);
+        assertEquals(503, cluster.node(0).put(slot, CONTENT));
+        assertEquals(404, cluster.node(0).get(slot.url()).statusCode());
+        assertEquals(List.of(), cluster.holders());
+        cluster.node(1).member.up = true;
+        assertEquals(201, cluster.node(0).put(slot, CONTENT));
+    }
+
+    @Test
+    void aDeletedCopyIsRestored() throws Exception {
+        String path = cluster.node(0).upload("a", null, CONTENT);
+        Path copy = cluster.node(0).files().get(0);
+        Files.delete(copy);
+        assertServedEverywhere(path);
+        cluster.await("the copy is back", () -> Files.exists(copy));
+        assertArrayEquals(CONTENT, Files.readAllBytes(copy));
+    }
+
+    @Test
+    void aDamagedCopyIsNeverServedCompletelyAndIsReplaced() throws Exception {
+        String path = cluster.node(0).upload("a", null, CONTENT);
+        Path copy = cluster.node(0).files().get(0);
+        Files.write(copy, new byte[CONTENT.length]);
+        assertThrows(IOException.class, () -> cluster.node(0).get(path));
+        cluster.await("the copy is replaced", () -> Arrays.equals(CONTENT, Files.readAllBytes(copy)));
+        assertServedEverywhere(path);
+    }
+
+    @Test
+    void aFileWithoutAnyCopyRaisesAnAlarm() throws Exception {
+        String path = cluster.node(0).upload("a", null, CONTENT);
+        cluster.nodes.forEach(node -> node.member.level = 1); // This suspends the repairs.
+        for (UploadCluster.Node holder : cluster.holders()) {
+            Files.delete(holder.files().get(0));
+        }
+        cluster.nodes.forEach(node -> node.member.level = Cluster.RESOURCE_LIMITS);
+        assertEquals(503, cluster.node(0).get(path).statusCode());
+        cluster.await("the alarm is raised", () -> cluster.node(0).alarms().contains(Alarm.UPLOADS_AT_RISK));
+    }
+
+    @Test
+    void orphansAreRemovedOnlyAfterTheGracePeriod() throws Exception {
+        UploadCluster.Node node = cluster.node(0);
+        String path = node.upload("a", null, CONTENT);
+        String orphan = node.member.self() + "-" + "a".repeat(32) + "-00000000";
+        node.service.contents.disk().put(orphan, 1, new ByteArrayInputStream(new byte[1]));
+        Instant created = cluster.members.now();
+        cluster.members.await(
+                "the orphan is deleted",
+                Duration.ofMinutes(10),
+                () -> node.files().size() == 1);
+        assertFalse(cluster.members.now().isBefore(created.plus(Duration.ofHours(1))));
+        assertServedEverywhere(path);
+    }
+
+    @Test
+    void filesMoveToTheBucketAndBackUnderTheSameUrl() throws Exception {
+        String path = cluster.node(0).upload("a", null, CONTENT);
+        useBucket(true);
+        cluster.await(
+                "the file has moved",
+                () -> onlyFile().inS3() && cluster.holders().isEmpty());
+        assertServedEverywhere(path);
+
+        useBucket(false);
+        cluster.await("the file has moved back", () -> cluster.objectsInBucket() == 0);
+        assertTrue(cluster.holders().size() >= 2);
+        assertServedEverywhere(path);
+    }
+
+    @Test
+    void duringAnOutageOfTheBucketUploadsStayOnTheDisks() throws Exception {
+        useBucket(true);
+        String before = cluster.node(0).upload("a", null, CONTENT);
+        assertEquals(List.of(), cluster.holders());
+        cluster.bucketDown = true;
+        String during = cluster.node(1).upload("b", null, CONTENT);
+        assertEquals(2, cluster.holders().size());
+        assertEquals(503, cluster.node(0).get(before).statusCode());
+        assertServedEverywhere(during);
+        cluster.await("the alarm is raised", () -> cluster.node(2).alarms().contains(Alarm.S3_UNAVAILABLE));
+
+        cluster.bucketDown = false;
+        cluster.await(
+                "the file has moved",
+                () -> cluster.holders().isEmpty() && cluster.node(2).alarms().isEmpty());
+        assertServedEverywhere(before);
+        assertServedEverywhere(during);
+
+        UploadStore store = cluster.node(0).service.store;
+        store.delete(store.all().toList());
+        cluster.await("the objects are deleted", () -> cluster.objectsInBucket() == 0);
+    }
+
+    @Test
+    void theBucketKeepsTheObjectsOfAnotherCluster() throws Exception {
+        String foreign = "f".repeat(16) + "-" + "a".repeat(32) + "-00000000";
+        String own = cluster.node(1).member.self() + "-" + "b".repeat(32) + "-00000000";
+        for (String name : List.of(foreign, own)) {
+            cluster.bucket.put(name, 1, new ByteArrayInputStream(new byte[1]));
+        }
+        useBucket(true);
+        cluster.members.await("the orphan is deleted", Duration.ofHours(6), () -> cluster.bucket.size(own) < 0);
+        assertEquals(1, cluster.bucket.size(foreign));
+    }
+}
