@@ -23,6 +23,7 @@ final class ArchitectureTest {
             "route.component",
             "route",
             "component",
+            "federation..",
             "feature..",
             "server");
 

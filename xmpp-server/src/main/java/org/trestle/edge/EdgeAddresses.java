@@ -78,7 +78,8 @@ public final class EdgeAddresses {
                 turn.name() == null ? "" : turn.name().toLowerCase(Locale.ROOT),
                 turn.relayPorts().first(),
                 turn.relayPorts().last(),
-                (int) edge.timeout().toMillis());
+                (int) edge.timeout().toMillis(),
+                edge.serverPort());
     }
 
     static List<PortCheck.Port> ports(EdgeConfig edge) {
@@ -88,7 +89,8 @@ public final class EdgeAddresses {
                         new PortCheck.Port(
                                 "HTTPS, XMPP and TURN", edge.outer(), edge.httpsPort(), "trestle.edge.https"),
                         new PortCheck.Port("clients", edge.outer(), edge.clientPort(), "trestle.edge.client"),
-                        new PortCheck.Port("HTTP", edge.outer(), edge.httpPort(), "trestle.edge.http"))
+                        new PortCheck.Port("HTTP", edge.outer(), edge.httpPort(), "trestle.edge.http"),
+                        new PortCheck.Port("other servers", edge.outer(), edge.serverPort(), "trestle.edge.server"))
                 .filter(port -> port.number() != 0)
                 .toList();
     }

@@ -31,6 +31,7 @@ public record EdgeConfig(
         int httpsPort,
         int clientPort,
         int httpPort,
+        int serverPort,
         List<IpNetwork> proxies,
         Duration timeout,
         int maxConnections,
@@ -48,6 +49,7 @@ public record EdgeConfig(
                 options.portOr(EDGE + "https", 0),
                 options.portOr(EDGE + "client", 0),
                 options.portOr(EDGE + "http", 0),
+                options.portOr(EDGE + "server", 0),
                 options.list(EDGE + "proxies", "a list of networks, such as [\"10.1.0.0/16\"]", IpNetwork::of),
                 options.duration(EDGE + "timeout", EdgeProfile.MIN_TIMEOUT, EdgeProfile.MAX_TIMEOUT),
                 options.count(EDGE + "limits.connections", 1, MAX_COUNT),
@@ -58,7 +60,7 @@ public record EdgeConfig(
                     EDGE + "public-address", "the address of this host as outside clients see it, or null");
         }
         Set<Integer> used = new HashSet<>();
-        for (String name : List.of("tunnel", "https", "client", "http")) {
+        for (String name : List.of("tunnel", "https", "client", "http", "server")) {
             int port = options.portOr(EDGE + name, 0);
             if (port != 0 && !used.add(port)) {
                 throw options.invalid(EDGE + name, "a port that no other option of the edge uses");

@@ -71,7 +71,7 @@ public final class ServerKeys extends X509ExtendedKeyManager {
             String keyType, Principal @Nullable [] issuers, @Nullable SSLEngine engine) {
         Generation now = current;
         String requestedName = engine == null ? OWN : serverName(engine);
-        String name = now.identities().containsKey(requestedName) ? requestedName : OWN;
+        String name = identityName(now, requestedName);
         ServerIdentity identity = now.identities().get(name);
         boolean fits = identity != null && fits(keyType, identity.key().getAlgorithm());
         return fits ? now.number() + SEPARATOR + name : null;
@@ -92,7 +92,18 @@ public final class ServerKeys extends X509ExtendedKeyManager {
 
     /** Returns the identity that a client gets if it asks for this host. */
     public ServerIdentity forHost(String host) {
-        return current.identities().getOrDefault(HostNames.ascii(host), own());
+        Generation now = current;
+        return Objects.requireNonNull(now.identities().get(identityName(now, HostNames.ascii(host))));
+    }
+
+    /** Selects the host's own identity, or that of its parent domain if it covers the host, as it may a room service. */
+    private static String identityName(Generation generation, String host) {
+        if (generation.identities().containsKey(host)) {
+            return host;
+        }
+        String parent = host.substring(host.indexOf('.') + 1);
+        ServerIdentity ofParent = generation.identities().get(parent);
+        return ofParent != null && ofParent.covers(host) ? parent : OWN;
     }
 
     /** Whether there is an identity for this host. */

@@ -11,6 +11,7 @@ import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslContextBuilder;
 import io.netty.handler.ssl.SslProvider;
 import io.netty.handler.ssl.SupportedCipherSuiteFilter;
+import io.netty.handler.ssl.util.InsecureTrustManagerFactory;
 import java.security.cert.X509Certificate;
 import java.util.List;
 import javax.net.ssl.SSLException;
@@ -94,6 +95,40 @@ public final class ServerTls {
             builder.clientAuth(ClientAuth.OPTIONAL).trustManager(new DeferredClientTrustManager(authorities));
         }
         return builder.build();
+    }
+
+    /**
+     * Creates a context that requests a client certificate from any CA and accepts whatever it gets. The caller validates
+     * the certificate after the handshake.
+     */
+    public static SslContext acceptingAnyClient(X509ExtendedKeyManager keys, Provider provider, String protocol)
+            throws SSLException {
+        return builder(keys, provider)
+                .applicationProtocolConfig(optionalAlpn(protocol))
+                .clientAuth(ClientAuth.OPTIONAL)
+                .build();
+    }
+
+    /**
+     * Creates a client context that presents the identity and accepts any server certificate. The caller must validate the
+     * certificate before it sends anything confidential.
+     */
+    public static SslContext acceptingAnyServer(ServerIdentity identity, Provider provider, String protocol)
+            throws SSLException {
+        return SslContextBuilder.forClient()
+                .sslProvider(provider.chosen() == SslProvider.JDK ? SslProvider.JDK : SslProvider.OPENSSL)
+                .keyManager(identity.key(), identity.chain())
+                .trustManager(InsecureTrustManagerFactory.INSTANCE)
+                .endpointIdentificationAlgorithm(null)
+                .applicationProtocolConfig(optionalAlpn(protocol))
+                .protocols("TLSv1.3", "TLSv1.2")
+                .ciphers(CIPHERS, SupportedCipherSuiteFilter.INSTANCE)
+                .build();
+    }
+
+    private static ApplicationProtocolConfig optionalAlpn(String protocol) {
+        return new ApplicationProtocolConfig(
+                Protocol.ALPN, SelectorFailureBehavior.NO_ADVERTISE, SelectedListenerFailureBehavior.ACCEPT, protocol);
     }
 
     private static SslContextBuilder builder(X509ExtendedKeyManager keys, Provider provider) throws SSLException {

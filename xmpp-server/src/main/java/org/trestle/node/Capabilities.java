@@ -37,6 +37,7 @@ import org.trestle.node.drain.DrainCommands;
 import org.trestle.node.drain.NodeDrain;
 import org.trestle.node.edge.admin.EdgeCapability;
 import org.trestle.node.edge.admin.EdgeCommands;
+import org.trestle.node.federation.FederationCapability;
 import org.trestle.node.jitsi.JitsiCommands;
 import org.trestle.node.pki.CertificateValidator;
 import org.trestle.node.pki.IdentityLoader;
@@ -105,6 +106,7 @@ final class Capabilities {
             EdgeCapability edges,
             UploadCommands uploads,
             SocksCommands socks,
+            FederationCapability federation,
             SyslogCommands syslog,
             CertificateUsageCommands certificates,
             AcmeControl acme,
@@ -163,6 +165,7 @@ final class Capabilities {
                         dependencies.edges()::hasEdges),
                 new DnsCommands(dependencies.dns()),
                 new ProbeCommands(dependencies.callBridges(), dependencies.probe(), dependencies.portProbe()),
+                dependencies.federation(),
                 new BackupCommands(dependencies.backup()),
                 dependencies.store(),
                 new DrainCommands(dependencies.drain()),
@@ -221,6 +224,7 @@ final class Capabilities {
         all.addAll(TurnCapability.definitions());
         all.addAll(DnsCommands.definitions());
         all.addAll(ProbeCommands.definitions());
+        all.addAll(FederationCapability.definitions());
         all.addAll(BackupCommands.definitions());
         all.addAll(StoreCommands.definitions());
         all.addAll(DrainCommands.definitions());

@@ -22,6 +22,7 @@ import org.trestle.node.diagnostics.support.KnownSecrets;
 import org.trestle.node.diagnostics.support.NodeInfoCollector;
 import org.trestle.node.diagnostics.support.SupportCommands;
 import org.trestle.node.drain.NodeDrain;
+import org.trestle.node.federation.FederationCapability;
 import org.trestle.node.pki.CertificateValidator;
 import org.trestle.node.pki.IdentityLoader;
 import org.trestle.node.pki.PkiFileResolver;
@@ -176,6 +177,7 @@ final class NodeAdministration {
                         services.resolver),
                 new UploadCommands(services.files.uploads, services.files.diagnostics),
                 new SocksCommands(services.files.proxy),
+                new FederationCapability(cluster, cluster::level, settings, services.service::federation),
                 new SyslogCommands(monitoring.syslog, services.changes),
                 new CertificateUsageCommands(
                         new ClusterQuery(cluster),

@@ -30,6 +30,7 @@ import org.trestle.node.edge.link.LinkState;
 import org.trestle.node.edge.serve.EdgeAwareRelays;
 import org.trestle.node.edge.serve.EdgePorts;
 import org.trestle.node.edge.serve.PublishedCertificates;
+import org.trestle.node.federation.FederationPortService;
 import org.trestle.node.pki.IdentityLoader;
 import org.trestle.node.pki.NodeCertificates;
 import org.trestle.node.settings.NodeStateManager;
@@ -202,7 +203,8 @@ final class NodeEdges {
                         http.secure(),
                         http.plain(),
                         acmeChallenges(services),
-                        web.socks()),
+                        web.socks(),
+                        new FederationPortService(services.federation.tls(), services.service::federation)),
                 () -> services.service.web() != null
                         && web.serving().getAsBoolean()
                         && web.accepting().getAsBoolean(),

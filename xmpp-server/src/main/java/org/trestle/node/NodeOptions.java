@@ -12,6 +12,7 @@ import org.trestle.node.config.ConfigFile;
 import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.config.Options;
+import org.trestle.node.config.ProxyProtocolConfig;
 import org.trestle.node.diagnostics.alarms.notify.NotificationConfig;
 import org.trestle.node.diagnostics.reachability.ReachabilityConfig;
 import org.trestle.node.ssh.SshConfig;
@@ -31,6 +32,7 @@ record NodeOptions(
         NodeConfig node,
         ClusterConfig cluster,
         XmppConfig xmpp,
+        ProxyProtocolConfig serverProxies,
         TurnConfig turn,
         EdgeConfig edge,
         WebConfig web,
@@ -53,6 +55,7 @@ record NodeOptions(
                 NodeConfig.read(options, data),
                 ClusterConfig.read(options),
                 XmppConfig.read(options),
+                ProxyProtocolConfig.read(options, "trestle.proxy-protocol.server"),
                 TurnOptions.read(options),
                 EdgeConfig.read(options),
                 WebConfig.read(options),

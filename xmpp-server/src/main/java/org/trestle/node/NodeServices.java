@@ -18,6 +18,7 @@ import org.trestle.node.acme.AcmeStore;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.diagnostics.reachability.OutsideTraffic;
 import org.trestle.node.dns.DnsResolver;
+import org.trestle.node.federation.NodeFederation;
 import org.trestle.node.pki.CertificateValidator;
 import org.trestle.node.pki.DomainCertificateRenewer;
 import org.trestle.node.pki.NodeCertificates;
@@ -38,6 +39,7 @@ import org.trestle.node.xmpp.XmppController;
 import org.trestle.node.xmpp.XmppService;
 import org.trestle.node.xmpp.XmppSettingsFactory;
 import org.trestle.turn.policy.IpNetwork;
+import org.trestle.xmpp.federation.stream.FederationTls;
 import org.trestle.xmpp.policy.ReservedAddresses;
 import org.trestle.xmpp.server.XmppServer;
 
@@ -56,6 +58,7 @@ final class NodeServices {
     final ExternalTurnServerStore externalRelays;
     final XmppSettingsFactory xmppSettings;
     final HandshakeGate gate;
+    final NodeFederation federation;
     final XmppService service;
     final XmppController xmpp;
     final SessionQuery sessions;
@@ -126,10 +129,20 @@ final class NodeServices {
                         peer -> !reserved.isEmpty() && reserved.stream().anyMatch(network -> network.contains(peer))),
                 timers::nanos,
                 runtime.metrics);
+        federation = new NodeFederation(
+                config.listen().server(),
+                options.serverProxies(),
+                resolver,
+                new FederationTls(keys.keys(), config.tlsProvider()),
+                edges.links::connect);
+        started.add("federation lookups", federation);
         service = new XmppService(
                 config,
                 listening -> XmppServer.open(
-                        xmppSettings.settings(listening).withGate(gate),
+                        xmppSettings
+                                .settings(listening)
+                                .withGate(gate)
+                                .withFederation(federation.settings(listening, xmppSettings.buffers())),
                         cluster,
                         runtime.store,
                         access.mechanisms,

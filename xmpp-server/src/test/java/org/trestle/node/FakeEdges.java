@@ -48,7 +48,8 @@ final class FakeEdges implements EdgeControl {
             "turn1.example.net",
             24000,
             29999,
-            3000);
+            3000,
+            0);
 
     private final EdgeStore store;
 

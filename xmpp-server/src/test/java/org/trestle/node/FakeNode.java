@@ -62,6 +62,7 @@ import org.trestle.node.diagnostics.support.SupportCommands;
 import org.trestle.node.dns.DnsCommands;
 import org.trestle.node.dns.FakeZones;
 import org.trestle.node.drain.NodeDrain;
+import org.trestle.node.federation.FederationCapability;
 import org.trestle.node.pki.CertificateValidator;
 import org.trestle.node.pki.IdentityLoader;
 import org.trestle.node.pki.PkiDirectory;
@@ -375,6 +376,7 @@ final class FakeNode extends FakeMembership implements XmppControl {
                                 new CertificateValidator(ServerTls.Provider.AUTO, host))),
                 FakeFileTransfer.uploads(cluster(), data),
                 FakeFileTransfer.socks(cluster()),
+                new FederationCapability(cluster(), () -> Cluster.RESOURCE_LIMITS, settings(), FakeFederation::new),
                 syslog,
                 FakeCertificateUses.of(cluster(), clusterOf(second)),
                 new FakeAcme(),

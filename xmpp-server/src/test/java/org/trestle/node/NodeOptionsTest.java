@@ -38,7 +38,7 @@ final class NodeOptionsTest {
         NodeOptions config = NodeOptions.load(null, null);
         assertEquals(Path.of("/var/lib/trestle"), config.node().data());
         assertEquals(
-                new NodeConfig.Listen("0.0.0.0", 5222, 5223, 5290, 8443, 0, 0),
+                new NodeConfig.Listen("0.0.0.0", 5222, 5223, 5290, 8443, 0, 0, 5269),
                 config.node().listen());
         assertEquals(Duration.ofSeconds(2), config.cluster().lease());
         assertEquals(NodeConfig.LogLevel.INFO, config.node().log().level());

@@ -70,6 +70,9 @@ public final class TableCatalog {
             Map.entry("room-events", DURABLE_STATE),
             Map.entry("room-occupants", LIVE_STATE),
 
+            // Federation.
+            Map.entry("federation", CONFIGURATION),
+            Map.entry("federation-links", LIVE_STATE),
             // Spaces and their calls.
             Map.entry("spaces", CONFIGURATION),
             Map.entry("space-addresses", CONFIGURATION),

@@ -44,6 +44,16 @@ public enum Resource {
             "stanzas in flight to other nodes",
             "check the network between the nodes, or " + Remedy.MORE_HEAP),
 
+    // Federation.
+    FEDERATION_QUEUES(
+            Unit.BYTES,
+            "stanzas and presence for other servers",
+            "find the slow servers with \"xmpp federation links\", or " + Remedy.MORE_HEAP),
+    FEDERATION_LINKS(
+            Unit.COUNT,
+            "links to other servers",
+            "check \"xmpp federation links\", and raise the limit with \"xmpp federation limit links <value>\""),
+
     // HTTP and other transports before login.
     INPUT_BUFFERS(Unit.BYTES, "incomplete input and BOSH sessions", Remedy.HOSTILE_PEERS),
     UNREAD_RESPONSES(Unit.BYTES, "unread HTTP responses and unread output before login", Remedy.HOSTILE_PEERS),

@@ -49,6 +49,7 @@ final class ControlLinkHandler extends SimpleChannelInboundHandler<ControlMessag
             EdgeProfile profile,
             ClusterGate gate,
             NodeTunnels nodes,
+            OutboundTunnels outbound,
             LocalRelay relay,
             ForwarderJournal journal,
             Function<ControlMessage.StatusRequest, EdgeReport> report) {}
@@ -132,6 +133,8 @@ final class ControlLinkHandler extends SimpleChannelInboundHandler<ControlMessag
             edge.nodes().configure(sender, configure.policy());
         } else if (message instanceof ControlMessage.Decline decline) {
             edge.nodes().retryElsewhere(sender, decline.ticket());
+        } else if (message instanceof ControlMessage.Connect request) {
+            edge.outbound().connect(sender, request);
         } else if (message instanceof ControlMessage.StatusRequest request) {
             reply(new ControlMessage.Status(edge.report().apply(request)));
         } else if (message instanceof ControlMessage.Revoke && !edge.nodes().isForeign(sender)) {

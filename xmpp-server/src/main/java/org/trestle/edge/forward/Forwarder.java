@@ -61,6 +61,7 @@ public final class Forwarder {
     private final Map<PublicPort, SwitchableListener> publicPorts = new EnumMap<>(PublicPort.class);
     private final Set<PublicPort> failing = EnumSet.noneOf(PublicPort.class);
     private boolean accepting;
+    private boolean federating;
 
     private Forwarder(ForwarderSettings settings, ClusterGate gate, LocalRelay relay) throws SSLException {
         this.settings = settings;
@@ -85,6 +86,7 @@ public final class Forwarder {
                 settings.profile(),
                 gate,
                 nodes,
+                new OutboundTunnels(loop, settings, nodes, budget),
                 relay,
                 journal,
                 request -> journal.report(
@@ -149,9 +151,10 @@ public final class Forwarder {
      */
     private void updatePublicPorts() {
         boolean wanted = nodes.acceptsClients();
-        if (wanted == accepting && failing.isEmpty()) {
+        if (wanted == accepting && federating == nodes.policy().federating() && failing.isEmpty()) {
             return;
         }
+        federating = nodes.policy().federating();
         if (wanted != accepting) {
             accepting = wanted;
             if (wanted) {
@@ -162,17 +165,18 @@ public final class Forwarder {
                         nodes.policy().draining() ? "this edge is draining" : "no connected node accepts clients");
             }
         }
-        publicPorts.forEach((port, listener) -> listener.listen(wanted).whenComplete((done, failure) -> {
-            if (failure == null) {
-                failing.remove(port);
-            } else if (failing.add(port)) {
-                log.error(
-                        "cannot listen on port {} (trestle.edge.{}): {}; will retry",
-                        listener.address().getPort(),
-                        port.label(),
-                        Failures.describe(failure));
-            }
-        }));
+        publicPorts.forEach((port, listener) -> listener.listen(wanted && (federating || port != PublicPort.SERVER))
+                .whenComplete((done, failure) -> {
+                    if (failure == null) {
+                        failing.remove(port);
+                    } else if (failing.add(port)) {
+                        log.error(
+                                "cannot listen on port {} (trestle.edge.{}): {}; will retry",
+                                listener.address().getPort(),
+                                port.label(),
+                                Failures.describe(failure));
+                    }
+                }));
     }
 
     /** Closes all ports, and resets the clients so that they resume through another edge at once. */

@@ -178,7 +178,7 @@ final class NodeTunnels {
     @Nullable
     NodeTunnel choose(InetSocketAddress client, PublicPort port, Set<NodeTunnel> excluded) {
         long hash = ((long) Arrays.hashCode(client.getAddress().getAddress()) << Short.SIZE)
-                + (port == PublicPort.CLIENT ? client.getPort() : 0);
+                + (port == PublicPort.CLIENT || port == PublicPort.SERVER ? client.getPort() : 0);
         return servingMembers()
                 .filter(node -> node.isWritable() && !excluded.contains(node))
                 .max(Comparator.comparing((NodeTunnel node) -> node.silentTicks() <= TICKS_PER_TIMEOUT / 2)

@@ -67,7 +67,8 @@ final class TunnelPortDetector extends ByteToMessageDecoder {
         } else if (first != TunnelTicket.MARKER) {
             refuse("it does not use the tunnel protocol", bytes);
         } else if (bytes.readableBytes() >= TunnelTicket.PREAMBLE_BYTES) {
-            if (edge.nodes().redeem(TunnelTicket.read(bytes), channel)) {
+            TunnelTicket ticket = TunnelTicket.read(bytes);
+            if (edge.nodes().redeem(ticket, channel) || edge.outbound().redeem(ticket, channel)) {
                 authenticated.run();
                 context.pipeline().remove(this);
             } else {

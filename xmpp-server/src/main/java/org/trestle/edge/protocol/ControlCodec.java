@@ -51,6 +51,8 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
     private static final int STATUS_REQUEST = 10;
     private static final int STATUS = 11;
     private static final int REVOKE = 12;
+    private static final int CONNECT = 13;
+    private static final int CONNECTED = 14;
 
     private int maxFrameBytes;
 
@@ -143,6 +145,14 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
         } else if (message instanceof Status status) {
             out.writeByte(STATUS);
             ReportFormat.write(out, status.report());
+        } else if (message instanceof ControlMessage.Connect connect) {
+            out.writeByte(CONNECT);
+            write(out, connect.ticket());
+            WireFields.socket(out, connect.server());
+        } else if (message instanceof ControlMessage.Connected connected) {
+            out.writeByte(CONNECTED);
+            write(out, connected.ticket());
+            out.writeUTF(connected.failure());
         } else if (message instanceof Revoke) {
             out.writeByte(REVOKE);
         } else {
@@ -170,6 +180,8 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
             case STATUS_REQUEST -> new StatusRequest(in.readBoolean());
             case STATUS -> new Status(ReportFormat.read(in));
             case REVOKE -> new Revoke();
+            case CONNECT -> new ControlMessage.Connect(ticket(in), WireFields.socket(in));
+            case CONNECTED -> new ControlMessage.Connected(ticket(in), WireFields.text(in));
             default -> null;
         };
     }
@@ -194,6 +206,9 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
         out.writeShort(profile.firstRelayPort());
         out.writeShort(profile.lastRelayPort());
         out.writeInt(profile.timeoutMillis());
+        if (profile.serverPort() != 0) {
+            out.writeShort(profile.serverPort());
+        }
     }
 
     private static EdgeProfile profile(DataInputStream in) throws IOException {
@@ -207,6 +222,7 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
                 in.readUTF(),
                 in.readUnsignedShort(),
                 in.readUnsignedShort(),
-                in.readInt());
+                in.readInt(),
+                in.available() > 0 ? in.readUnsignedShort() : 0);
     }
 }

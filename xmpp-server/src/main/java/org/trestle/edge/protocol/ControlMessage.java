@@ -61,6 +61,16 @@ public sealed interface ControlMessage {
     /** From the node: it will not dial, so the edge tries the next node. */
     record Decline(TunnelTicket ticket) implements ControlMessage {}
 
+    /** From the node: asks the edge to connect to another XMPP server. The edge replies with {@link Connected}. */
+    record Connect(TunnelTicket ticket, InetSocketAddress server) implements ControlMessage {}
+
+    /**
+     * From the edge: the result of {@link Connect}. After a success, the node dials a data connection with the ticket.
+     *
+     * @param failure why the edge has not connected; empty if it has
+     */
+    record Connected(TunnelTicket ticket, String failure) implements ControlMessage {}
+
     /** From the node. The edge replies with {@link Status}, in the order of the requests. */
     record StatusRequest(boolean withLog) implements ControlMessage {}
 

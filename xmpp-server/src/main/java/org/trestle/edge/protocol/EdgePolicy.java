@@ -10,8 +10,10 @@ import org.trestle.turn.credentials.CredentialSnapshot;
  * @param draining whether the edge refuses new clients and allocations
  * @param names the published host names, in lower-case ASCII, and IP addresses
  * @param credentials the TURN keys that were derived for this edge, and the revocations by pseudonym; no static users
+ * @param federating whether federation is enabled, which implies that all nodes know {@link PublicPort#SERVER}
  */
-public record EdgePolicy(Set<String> members, boolean draining, Set<String> names, CredentialSnapshot credentials) {
+public record EdgePolicy(
+        Set<String> members, boolean draining, Set<String> names, CredentialSnapshot credentials, boolean federating) {
     /**
      * The account that nodes use for their test allocations, which the edge does not count as outside traffic. It
      * cannot collide with a user's account, because the pseudonyms that identify users on an edge are longer.
@@ -24,5 +26,10 @@ public record EdgePolicy(Set<String> members, boolean draining, Set<String> name
     public EdgePolicy {
         members = Set.copyOf(members);
         names = Set.copyOf(names);
+    }
+
+    /** Creates the policy of a cluster that does not federate. */
+    public EdgePolicy(Set<String> members, boolean draining, Set<String> names, CredentialSnapshot credentials) {
+        this(members, draining, names, credentials, false);
     }
 }

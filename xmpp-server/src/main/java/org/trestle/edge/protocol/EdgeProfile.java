@@ -11,6 +11,7 @@ import org.trestle.node.config.HostName;
  * @param publicAddress the address at which outside clients reach the edge
  * @param turnName the host name for TURN over TLS; empty if there is none
  * @param timeoutMillis the time after which both ends consider a silent control link lost
+ * @param serverPort the port for other XMPP servers; an edge connects to other servers only if it has this port
  */
 public record EdgeProfile(
         InetAddress publicAddress,
@@ -22,7 +23,8 @@ public record EdgeProfile(
         String turnName,
         int firstRelayPort,
         int lastRelayPort,
-        int timeoutMillis) {
+        int timeoutMillis,
+        int serverPort) {
     /** The bounds of the timeout. */
     public static final Duration MIN_TIMEOUT = Duration.ofMillis(300);
 
@@ -42,6 +44,7 @@ public record EdgeProfile(
             case HTTPS -> httpsPort;
             case CLIENT -> clientPort;
             case HTTP -> httpPort;
+            case SERVER -> serverPort;
         };
     }
 

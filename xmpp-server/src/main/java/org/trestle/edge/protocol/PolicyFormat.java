@@ -37,6 +37,9 @@ final class PolicyFormat {
             out.writeInt(revoked.getValue().upToEpoch());
         });
         out.writeBoolean(credentials.timeLimited());
+        if (policy.federating()) {
+            out.writeBoolean(true);
+        }
     }
 
     static EdgePolicy read(DataInputStream in) throws IOException {
@@ -55,6 +58,7 @@ final class PolicyFormat {
                                         Instant.EPOCH,
                                         in.readBoolean() ? null : Instant.EPOCH)),
                         WireFields.map(in, MAX_ELEMENTS, () -> new Revocation(in.readLong(), in.readInt())),
-                        in.readBoolean()));
+                        in.readBoolean()),
+                in.available() > 0 && in.readBoolean());
     }
 }

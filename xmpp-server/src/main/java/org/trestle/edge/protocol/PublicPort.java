@@ -9,7 +9,9 @@ public enum PublicPort {
     /** XMPP with STARTTLS or direct TLS, normally on port 5222. */
     CLIENT,
     /** Redirects and ACME challenges, normally on port 80. */
-    HTTP;
+    HTTP,
+    /** Other XMPP servers, normally on port 5269. It is open only while the cluster federates. */
+    SERVER;
 
     /** Returns the name in reports, which is also the name of the option below {@code trestle.edge}. */
     public String label() {

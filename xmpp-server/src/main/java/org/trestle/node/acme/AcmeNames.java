@@ -12,6 +12,7 @@ import java.util.function.Supplier;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.net.HostNames;
 import org.trestle.node.ports.PublicNames;
+import org.trestle.node.settings.FederatedDomains;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.xmpp.feature.jitsi.JitsiInstallations;
 
@@ -57,6 +58,10 @@ public final class AcmeNames {
             settings.domains().stream()
                     .filter(domain -> domain.identity() == null)
                     .forEach(domain -> found.add(domain.name()));
+            // Other servers check the certificate for the room service too.
+            FederatedDomains.of(cluster.tables(), List.copyOf(found)).stream()
+                    .filter(name -> !settings.domainNames().contains(name))
+                    .forEach(found::add);
             PublicNames publicNames = new PublicNames(cluster);
             cluster.status()
                     .peers()

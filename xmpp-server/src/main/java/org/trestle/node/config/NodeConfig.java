@@ -54,8 +54,10 @@ public record NodeConfig(
      * @param web the HTTPS port, or 0 if there is none
      * @param shared the port that HTTPS, XMPP and TURN share, or 0 if there is none
      * @param http the plain HTTP port, or 0 if there is none
+     * @param server the port for other XMPP servers, or 0 if this node only connects to them
      */
-    public record Listen(String address, int client, int component, int cluster, int web, int shared, int http) {}
+    public record Listen(
+            String address, int client, int component, int cluster, int web, int shared, int http, int server) {}
 
     /** PEM files. The key and the certificate are either both set or both null. */
     public record Tls(
@@ -99,7 +101,8 @@ public record NodeConfig(
                 options.port("trestle.listen.cluster"),
                 options.portOr("trestle.listen.web", 0),
                 options.portOr("trestle.listen.shared", 0),
-                options.portOr("trestle.listen.http", 0));
+                options.portOr("trestle.listen.http", 0),
+                options.portOr("trestle.listen.server", 0));
         return new NodeConfig(
                 data != null ? data.toAbsolutePath().normalize() : options.path("trestle.data"),
                 domain(options),

@@ -18,6 +18,7 @@ import org.trestle.node.config.NodeConfig;
 import org.trestle.node.dns.ExpectedRecords.ClusterTopology;
 import org.trestle.node.dns.ExpectedRecords.Node;
 import org.trestle.node.dns.ExpectedRecords.Relay;
+import org.trestle.node.settings.FederatedDomains;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.turn.ClusterRelays.KnownRelay;
 
@@ -50,7 +51,19 @@ public final class ClusterTopologySource {
         for (Peer peer : cluster.status().peers()) {
             nodes.add(new Node(peer.name(), peer.client().host(), peer.client().port(), relay(peer)));
         }
-        return new ClusterTopology(List.copyOf(domains), nodes, listen.component(), listen.shared(), listen.web());
+        List<String> federated = listen.server() == 0
+                ? List.of()
+                : FederatedDomains.of(cluster.tables(), settings.domainNames()).stream()
+                        .map(ClusterTopologySource::ascii)
+                        .toList();
+        return new ClusterTopology(
+                List.copyOf(domains),
+                nodes,
+                listen.component(),
+                listen.shared(),
+                listen.web(),
+                federated,
+                listen.server());
     }
 
     private static String ascii(String domain) {

@@ -124,7 +124,8 @@ final class DnsLinter {
                     Set.of(),
                     "no record of " + DnsReply.describe(wanted.owner()) + " leads to "
                             + String.join(" and ", unlistedNodes)
-                            + ": clients cannot fail over there when another node fails",
+                            + (wanted.purpose() == null ? ": other servers" : ": clients")
+                            + " cannot fail over there when another node fails",
                     publish(wanted));
         }
     }
@@ -132,7 +133,7 @@ final class DnsLinter {
     private void unanswered(SrvService wanted, String name) {
         later.add(Finding.notVerified(
                 Layer.NAMES,
-                Set.of(wanted.purpose()),
+                wanted.functions(),
                 "no resolver answered the queries for " + name,
                 "\"dns\" shows the resolvers of this node"));
     }
@@ -199,18 +200,21 @@ final class DnsLinter {
         // Without an SRV record, clients fall back to the domain's own address (RFC 6120 section 3.2.2); call bridges
         // do not.
         Set<InetAddress> itself = survey.addresses(DnsReply.name(wanted.domain()));
-        boolean isFound = wanted.purpose() == ServerFunction.LOGINS
-                && wanted.ports().contains(DEFAULT_CLIENT_PORT)
+        String peers = wanted.purpose() == null ? "other servers" : "clients";
+        boolean isFound = wanted.purpose() != ServerFunction.BRIDGES
+                && wanted.ports().contains(wanted.purpose() == null ? ServerLookup.DEFAULT_PORT : DEFAULT_CLIENT_PORT)
                 && nodes.values().stream().anyMatch(node -> !Collections.disjoint(node, itself));
         boolean isDirect = !isFound && hasOtherRecord(wanted);
         add(
-                isFound || isDirect ? Set.of() : Set.of(wanted.purpose()),
+                isFound || isDirect ? Set.of() : wanted.functions(),
                 DnsReply.describe(wanted.owner()) + " has no SRV record: the resolver "
                         + ResolverAddress.format(reply.server())
                         + " says "
-                        + reply.describe() + ttl + (isDirect ? "; only clients that use direct TLS find the nodes" : "")
+                        + reply.describe() + ttl
+                        + (isDirect ? "; only " + peers + " that use direct TLS find the nodes" : "")
                         + (isFound
-                                ? "; clients know only " + describe(itself) + " and cannot fail over to another node"
+                                ? "; " + peers + " know only " + describe(itself)
+                                        + " and cannot fail over to another node"
                                 : ""),
                 publish(wanted));
     }
@@ -288,7 +292,7 @@ final class DnsLinter {
     }
 
     private void record(SrvService wanted, SRVRecord record, boolean allWrong) {
-        Set<ServerFunction> stops = allWrong && wanted.isNeeded() ? Set.of(wanted.purpose()) : Set.of();
+        Set<ServerFunction> stops = allWrong && wanted.isNeeded() ? wanted.functions() : Set.of();
         Name target = record.getTarget();
         String subject = "a record of " + DnsReply.describe(wanted.owner()) + " (" + key(record) + ")";
         if (target.equals(Name.root)) {

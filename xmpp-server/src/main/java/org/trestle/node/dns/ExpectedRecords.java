@@ -21,6 +21,8 @@ final class ExpectedRecords {
     /** The TTL of five minutes. A node that moves is found again soon, and resolvers are not queried for each call. */
     static final int TTL_SECONDS = 300;
 
+    private static final List<String> SERVER_SERVICES = List.of("_xmpp-server._tcp.", "_xmpps-server._tcp.");
+
     private final Map<String, List<ZoneRecord>> byOwner = new LinkedHashMap<>();
     private final Map<String, String> hosts = new LinkedHashMap<>();
 
@@ -31,8 +33,22 @@ final class ExpectedRecords {
      * @param componentPort the port for call bridges
      * @param sharedPort the port for clients behind restrictive firewalls; 0 if there is none
      * @param webPort the HTTPS port; 0 if there is none
+     * @param federated the domains that other servers look up; empty if the nodes accept no other servers
+     * @param serverPort the port for other servers
      */
-    record ClusterTopology(List<String> domains, List<Node> nodes, int componentPort, int sharedPort, int webPort) {}
+    record ClusterTopology(
+            List<String> domains,
+            List<Node> nodes,
+            int componentPort,
+            int sharedPort,
+            int webPort,
+            List<String> federated,
+            int serverPort) {
+        /** Describes a cluster that does not federate. */
+        ClusterTopology(List<String> domains, List<Node> nodes, int componentPort, int sharedPort, int webPort) {
+            this(domains, nodes, componentPort, sharedPort, webPort, List.of(), 0);
+        }
+    }
 
     /**
      * A node of the cluster, as it should appear in DNS.
@@ -64,10 +80,15 @@ final class ExpectedRecords {
     /**
      * An SRV service that clients look up.
      *
+     * @param purpose the function that depends on the service; null for federation, without which logins and calls still work
      * @param ports the ports that its records may name
      * @param isNeeded whether the service is required because clients have no other way to find the nodes
      */
-    record SrvService(String owner, ServerFunction purpose, Set<Integer> ports, boolean isNeeded) {
+    record SrvService(String owner, @Nullable ServerFunction purpose, Set<Integer> ports, boolean isNeeded) {
+        /** Returns the functions that fail without this service. */
+        Set<ServerFunction> functions() {
+            return purpose == null ? Set.of() : Set.of(purpose);
+        }
         /** Returns the domain to which the service belongs. */
         String domain() {
             return owner.split("\\.", 3)[2];
@@ -83,6 +104,12 @@ final class ExpectedRecords {
         topology.nodes()
                 .forEach(node ->
                         created.service("_xmpp-component._tcp." + primary, topology.componentPort(), node, primary));
+        for (String domain : topology.federated()) {
+            for (String service : SERVER_SERVICES) {
+                topology.nodes()
+                        .forEach(node -> created.service(service + domain, topology.serverPort(), node, primary));
+            }
+        }
         for (Node node : topology.nodes()) {
             Relay relay = node.relay();
             if (relay != null) {
@@ -118,7 +145,13 @@ final class ExpectedRecords {
                     relay == null || isNamed ? node : new Node(node.name(), relay.host(), node.clientPort(), relay));
         }
         ClusterTopology outside = new ClusterTopology(
-                topology.domains(), translated, topology.componentPort(), topology.sharedPort(), topology.webPort());
+                topology.domains(),
+                translated,
+                topology.componentPort(),
+                topology.sharedPort(),
+                topology.webPort(),
+                topology.federated(),
+                topology.serverPort());
         return Stream.concat(lines(outside).stream(), named.stream())
                 .filter(line -> !line.owner().startsWith("_xmpp-component."))
                 .toList();
@@ -180,6 +213,15 @@ final class ExpectedRecords {
                 ServerFunction.BRIDGES,
                 Set.of(topology.componentPort()),
                 true));
+        for (String domain : topology.federated()) {
+            for (String service : SERVER_SERVICES) {
+                services.add(new SrvService(
+                        service + domain + ".",
+                        null,
+                        Set.of(topology.serverPort()),
+                        service.equals(SERVER_SERVICES.get(0))));
+            }
+        }
         return services;
     }
 }

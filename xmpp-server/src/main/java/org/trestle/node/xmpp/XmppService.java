@@ -24,6 +24,7 @@ import org.trestle.node.settings.NodeState;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.xmpp.XmppControl.ServiceStatus;
+import org.trestle.xmpp.federation.Federation;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.server.DrainProgress;
 import org.trestle.xmpp.server.OnlineEndpoint;
@@ -173,6 +174,12 @@ public final class XmppService {
     public @Nullable WebStreams web() {
         XmppServer running = server;
         return running == null ? null : running.web();
+    }
+
+    /** Returns the server-to-server service, or null if XMPP is not running. */
+    public @Nullable Federation federation() {
+        XmppServer running = server;
+        return running == null ? null : running.federation();
     }
 
     /** Returns the connections on this node. */

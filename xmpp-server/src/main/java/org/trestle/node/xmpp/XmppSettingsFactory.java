@@ -103,7 +103,8 @@ public final class XmppSettingsFactory {
                 sessions().withCapacity(SessionCapacity.ofThisNode(limits.anonymousSessionsPerAddress())),
                 services,
                 logins,
-                version());
+                version(),
+                null);
     }
 
     private static List<InetSocketAddress> at(ListenAddresses listening, int port) {

@@ -33,6 +33,7 @@ public final class Endpoints {
     private final Set<String> expected = ConcurrentHashMap.newKeySet(2);
     private final AtomicLong modificationCount = new AtomicLong();
     private volatile Replicas replicas = NO_REPLICAS;
+    private volatile RemoteDomains remoteDomains = RemoteDomains.NONE;
     private volatile ToIntFunction<String> lastCommitted = session -> 0;
     private volatile BiConsumer<EventLoop, Runnable> logOrder = EventLoop::execute;
     private volatile Consumer<Endpoint> removed = endpoint -> {};
@@ -129,6 +130,17 @@ public final class Endpoints {
 
     public Replicas replicas() {
         return replicas;
+    }
+
+    /** Installs federation. Its event loop counts among the {@link #loops}, because it sends stanzas to other nodes. */
+    public void remoteDomains(RemoteDomains federation, EventLoop loop) {
+        byLoop.computeIfAbsent(loop, first -> new HashSet<>());
+        remoteDomains = federation;
+    }
+
+    /** Returns the path to recipients on other servers. */
+    public RemoteDomains remoteDomains() {
+        return remoteDomains;
     }
 
     /** Marks or unmarks a session as migrating to this node. Stanzas for it are buffered until it is registered. */

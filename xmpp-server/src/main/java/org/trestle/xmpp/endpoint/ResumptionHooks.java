@@ -41,6 +41,11 @@ public interface ResumptionHooks {
         return true;
     }
 
+    /** Returns whether the stanza being handled may be one that another server resends after resuming its stream. */
+    default boolean mayBeResending() {
+        return false;
+    }
+
     /**
      * Defers the acknowledgement of the inbound stanza being handled until {@code written} completes. A failure also
      * counts as completion, because the peer then receives an error. Runs on the endpoint's event loop.

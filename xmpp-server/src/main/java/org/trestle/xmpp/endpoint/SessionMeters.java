@@ -114,7 +114,7 @@ public final class SessionMeters {
         detachedQueueFull.increment();
     }
 
-    void lateTask() {
+    public void lateTask() {
         lateTask.increment();
     }
 

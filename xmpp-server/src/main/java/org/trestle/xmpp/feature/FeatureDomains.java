@@ -31,6 +31,11 @@ final class FeatureDomains implements DomainService {
     }
 
     @Override
+    public boolean federates(String domain) {
+        return of(domain).federates(domain);
+    }
+
+    @Override
     public void handle(Stanza stanza, Jid to, @Nullable StanzaSource source) {
         of(to.domain()).handle(stanza, to, source);
     }

@@ -21,6 +21,11 @@ public interface DomainService {
     /** Returns whether this service handles the canonical {@code domain}. Thread-safe. */
     boolean serves(String domain);
 
+    /** Returns whether users of other servers may reach a domain that this service handles. Thread-safe. */
+    default boolean federates(String domain) {
+        return false;
+    }
+
     /**
      * Handles a stanza for one of the service's domains, on the sender's event loop. {@code source} is null for the
      * server's own stanzas.

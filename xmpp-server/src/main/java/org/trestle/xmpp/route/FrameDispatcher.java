@@ -79,6 +79,10 @@ final class FrameDispatcher {
             replication.accept(node, bytes.skipBytes(1));
             return;
         }
+        if (FrameType.of(bytes) == FrameType.FEDERATION) {
+            dependencies.endpoints().remoteDomains().receive(node, bytes, senderLost);
+            return;
+        }
         Frame frame;
         try {
             frame = FrameCodec.decode(bytes);

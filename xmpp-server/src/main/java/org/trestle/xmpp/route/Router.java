@@ -22,6 +22,7 @@ import org.trestle.xmpp.route.MessageArchiver.Takeover;
 import org.trestle.xmpp.route.bus.BusLink;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.Frame;
+import org.trestle.xmpp.route.bus.FrameType;
 import org.trestle.xmpp.route.bus.RecipientMode;
 import org.trestle.xmpp.route.bus.RouteMeters;
 import org.trestle.xmpp.route.bus.RouteOutcome;
@@ -45,7 +46,6 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
-import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /**
  * Routes stanzas (RFC 6120 10, RFC 6121 8) by their address and this node's view of the directory. It runs on any event
@@ -93,7 +93,7 @@ public final class Router implements StanzaRouter {
         meters = new RouteMeters(dependencies.registry());
         bounces = new StanzaBouncer(reply -> dispatch(new Envelope(reply, null, 0), null), meters);
         link = new BusLink(dependencies.cluster().bus(), domains, meters);
-        presenceTracker = new PresenceTracker(dependencies, link, meters);
+        presenceTracker = new PresenceTracker(dependencies, link, meters, domain -> !isLocalDomain(domain));
 
         FailoverBuffer failoverBuffer = new FailoverBuffer(
                 directory,
@@ -134,7 +134,26 @@ public final class Router implements StanzaRouter {
         bufferSubscription = directory.listen(failoverBuffer);
         dependencies.endpoints().onRemoved(presenceTracker::onEndpointRemoved);
         bus = dependencies.cluster().bus();
-        bus.onReturned(returnedStanzas::returned);
+        bus.onReturned(this::handleReturned);
+    }
+
+    private void handleReturned(NodeBus.ReturnedFrame returned) {
+        if (FrameType.of(returned.frame()) == FrameType.FEDERATION) {
+            dependencies.endpoints().remoteDomains().returned(returned.frame());
+        } else {
+            returnedStanzas.returned(returned);
+        }
+    }
+
+    /** Returns whether this server hosts the canonical domain, for accounts, a component or a service. */
+    public boolean isLocalDomain(String domain) {
+        return domainClassifier.of(domain) != DomainKind.ANOTHER_SERVER;
+    }
+
+    /** Returns whether the canonical domain is that of a service which users of other servers may reach. */
+    public boolean isFederatedService(String domain) {
+        return domainClassifier.of(domain) == DomainKind.SERVICE
+                && services.domains().federates(domain);
     }
 
     /** Starts receiving frames from other nodes. {@code replication} gets the records of each replication frame. */
@@ -247,11 +266,13 @@ public final class Router implements StanzaRouter {
                 meters.count(RouteOutcome.SERVED);
                 services.domains().handle(envelope.stanza(), to, envelope.source());
             }
-            case ANOTHER_SERVER ->
-                bounces.bounce(
-                        envelope.asSent(),
-                        Condition.REMOTE_SERVER_NOT_FOUND,
-                        "this server does not reach " + to.domain());
+            case ANOTHER_SERVER -> {
+                StanzaError refusal =
+                        dependencies.endpoints().remoteDomains().send(envelope.stanza(), envelope.source(), envelope);
+                if (refusal != null) {
+                    bounces.bounce(envelope.asSent(), refusal);
+                }
+            }
         }
     }
 

@@ -33,6 +33,7 @@ import org.trestle.xmpp.feature.ExternalServices;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureHost;
 import org.trestle.xmpp.feature.FeatureServices;
+import org.trestle.xmpp.federation.Federation;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.policy.PeerPriorities;
@@ -126,6 +127,7 @@ final class ServerCore {
     private final GuestSessionCounter guestSessions;
     private final SessionMemory memory;
     private final Router router;
+    private final EndpointContext context;
     private final FailoverCoordinator failover;
     private final ClientStreamHost clientHost;
     private final Sessions sessions;
@@ -193,7 +195,7 @@ final class ServerCore {
         router.receiveFrames(replicator::receive);
         requests = new ComponentRequests(router, timers);
         features.iqResponses(ComponentRequests.PREFIX, requests::onResponse);
-        EndpointContext context = new EndpointContext(
+        context = new EndpointContext(
                 router,
                 dependencies.limits(),
                 timers,
@@ -277,6 +279,19 @@ final class ServerCore {
             guests.tick();
             tickTimer = timers.after(TICK, this::tick);
         }
+    }
+
+    /** Returns the parts of this server that federation uses. The domains of Jitsi Meet's accounts do not federate. */
+    Federation.Host federationHost(MeterRegistry registry) {
+        return new Federation.Host(
+                cluster,
+                endpoints,
+                context,
+                router::isLocalDomain,
+                domain -> domains.test(domain) ? !features.isReserved(domain) : router.isFederatedService(domain),
+                domains,
+                drainer::acceptsComponents,
+                registry);
     }
 
     ClientStreamHost clientHost() {

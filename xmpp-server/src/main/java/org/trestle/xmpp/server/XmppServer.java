@@ -30,6 +30,7 @@ import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.store.Store;
 import org.trestle.xmpp.component.Components;
 import org.trestle.xmpp.feature.FeatureContext;
+import org.trestle.xmpp.federation.Federation;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.session.Sessions;
 import org.trestle.xmpp.stanza.Iq;
@@ -66,6 +67,7 @@ public final class XmppServer {
     private final List<Meter> meters = new CopyOnWriteArrayList<>();
     private final StreamMeters streams;
     private final ConnectionGate gate;
+    private final @Nullable Federation federation;
     private final Subscription serving;
 
     private XmppServer(ServerCore.Dependencies dependencies, XmppSettings settings, EventLoopGroup loops) {
@@ -95,6 +97,12 @@ public final class XmppServer {
                 new TaskMonitor("xmpp-ports", registry));
         core.drainer().onAcceptingChanged(gate::update);
         this.serving = cluster.onServing(this::serving);
+        this.federation = settings.federation() == null
+                ? null
+                : new Federation(core.federationHost(registry), settings.federation(), loops);
+        if (federation != null) {
+            federation.start();
+        }
     }
 
     /**
@@ -244,6 +252,11 @@ public final class XmppServer {
         return gate.update();
     }
 
+    /** Returns the server-to-server service, or null if the settings have none. */
+    public @Nullable Federation federation() {
+        return federation;
+    }
+
     /** Returns the handler of WebSocket and BOSH clients. */
     public WebStreams web() {
         return web;
@@ -339,11 +352,13 @@ public final class XmppServer {
         CompletableFuture.allOf(closing.toArray(CompletableFuture[]::new))
                 .thenCompose(gone -> core.settled())
                 .whenComplete((done, failed) -> closed.complete(null));
-        return closed.whenComplete((done, failed) -> {
-            limit.cancel();
-            meters.forEach(registry::remove);
-            streams.close();
-            core.closeRouter(nodeStopping);
-        });
+        // Federation closes last, because it sends the unavailable presence of the sessions that have just ended.
+        return closed.thenCompose(done -> federation == null ? closed : federation.close())
+                .whenComplete((done, failed) -> {
+                    limit.cancel();
+                    meters.forEach(registry::remove);
+                    streams.close();
+                    core.closeRouter(nodeStopping);
+                });
     }
 }

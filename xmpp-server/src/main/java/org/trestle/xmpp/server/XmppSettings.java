@@ -5,8 +5,10 @@ import java.net.InetSocketAddress;
 import java.util.Collection;
 import java.util.List;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.trestle.net.admission.HandshakeGate;
 import org.trestle.xmpp.feature.ExternalServices;
+import org.trestle.xmpp.federation.FederationSettings;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stream.LoginListener;
 import org.trestle.xmpp.stream.c2s.ClientSettings;
@@ -24,6 +26,7 @@ import org.trestle.xmpp.stream.component.ComponentSettings;
  * @param services the external services, such as TURN relays (XEP-0215)
  * @param logins the listener for logins
  * @param version the software version that is reported to clients (XEP-0092)
+ * @param federation null for a server that cannot federate
  */
 public record XmppSettings(
         List<InetSocketAddress> clients,
@@ -36,7 +39,8 @@ public record XmppSettings(
         SessionLimits limits,
         ExternalServices services,
         LoginListener logins,
-        String version) {
+        String version,
+        @Nullable FederationSettings federation) {
 
     /** Uses no external services and no login listener. */
     public XmppSettings(
@@ -60,7 +64,8 @@ public record XmppSettings(
                 limits,
                 ExternalServices.NONE,
                 LoginListener.NONE,
-                version);
+                version,
+                null);
     }
 
     public XmppSettings {
@@ -83,6 +88,23 @@ public record XmppSettings(
                 limits,
                 services,
                 logins,
-                version);
+                version,
+                federation);
+    }
+
+    public XmppSettings withFederation(FederationSettings other) {
+        return new XmppSettings(
+                clients,
+                components,
+                client,
+                component,
+                clientTls,
+                componentTls,
+                domains,
+                limits,
+                services,
+                logins,
+                version,
+                other);
     }
 }

@@ -29,9 +29,11 @@ public final class StanzaReader {
     private static final int MAX_STREAM_LANG_CHARS = 64;
 
     private final boolean ofComponent;
+    private final String namespace;
     private final @Nullable String lang;
 
-    private StanzaReader(boolean ofComponent, @Nullable String lang) {
+    private StanzaReader(String namespace, boolean ofComponent, @Nullable String lang) {
+        this.namespace = namespace;
         this.ofComponent = ofComponent;
         this.lang = lang == null || lang.length() > MAX_STREAM_LANG_CHARS ? null : lang;
     }
@@ -42,7 +44,12 @@ public final class StanzaReader {
      * @param lang the language in the stream header, which is the default for its stanzas (RFC 6120 8.1.5)
      */
     public static StanzaReader ofClient(@Nullable String lang) {
-        return new StanzaReader(false, lang);
+        return new StanzaReader(Namespaces.CLIENT, false, lang);
+    }
+
+    /** Creates a reader for a server-to-server stream. */
+    public static StanzaReader ofServer() {
+        return new StanzaReader(Namespaces.SERVER, false, null);
     }
 
     /**
@@ -51,12 +58,12 @@ public final class StanzaReader {
      * own addresses.
      */
     public static StanzaReader ofComponent(@Nullable String lang) {
-        return new StanzaReader(true, lang);
+        return new StanzaReader(Namespaces.CLIENT, true, lang);
     }
 
     public StanzaParseResult read(Token.Child child) {
         StartTag tag = child.tag();
-        if (!tag.namespace().equals(Namespaces.CLIENT)
+        if (!tag.namespace().equals(namespace)
                 && !(ofComponent && tag.namespace().equals(Namespaces.COMPONENT))) {
             return new StanzaParseResult.Unknown();
         }

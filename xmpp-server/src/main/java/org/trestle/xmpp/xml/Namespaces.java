@@ -4,6 +4,7 @@ package org.trestle.xmpp.xml;
 public final class Namespaces {
     public static final String STREAM = "http://etherx.jabber.org/streams";
     public static final String CLIENT = "jabber:client";
+    public static final String SERVER = "jabber:server";
     public static final String COMPONENT = "jabber:component:accept";
     public static final String TLS = "urn:ietf:params:xml:ns:xmpp-tls";
     public static final String SASL = "urn:ietf:params:xml:ns:xmpp-sasl";

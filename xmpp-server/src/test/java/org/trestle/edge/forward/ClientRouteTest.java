@@ -34,7 +34,8 @@ final class ClientRouteTest {
             "turn.example.net",
             24000,
             29999,
-            3000);
+            3000,
+            0);
 
     private static ByteBuf hello(@Nullable String name, @Nullable String protocol) throws Exception {
         SSLEngine engine = SSLContext.getDefault().createSSLEngine();

@@ -104,7 +104,7 @@ public final class FakeZones {
     /** Returns the command dependencies of a node that uses these resolvers and answers other nodes' checks. */
     public DnsCommands.Dependencies node(Cluster cluster, SharedSettings settings, NodeStateManager changes) {
         DnsResolver resolver = resolver(() -> changes.current().dns());
-        NodeConfig.Listen listen = new NodeConfig.Listen("0.0.0.0", 5222, 5223, 5290, 8443, 0, 0);
+        NodeConfig.Listen listen = new NodeConfig.Listen("0.0.0.0", 5222, 5223, 5290, 8443, 0, 0, 5269);
         ClusterTopologySource sites = new ClusterTopologySource(cluster, settings, listen, List::of);
         DnsCheck check = new DnsCheck(sites, resolver, new ClusterQuery(cluster), Runnable::run);
         return new DnsCommands.Dependencies(changes, resolver, sites, check, () -> false);

@@ -33,7 +33,7 @@ abstract class RealServers {
     TestCluster cluster;
 
     /** Accepts any credentials. */
-    private static final class AcceptAllMechanisms implements SaslMechanisms {
+    static final class AcceptAllMechanisms implements SaslMechanisms {
         @Override
         public SaslOffer offer(String domain, SaslChannel channel) {
             return new SaslOffer(domain, channel, List.of("PLAIN", "ANONYMOUS"));

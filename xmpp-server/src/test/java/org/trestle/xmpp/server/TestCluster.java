@@ -26,6 +26,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.accounts.TableAccounts;
@@ -80,6 +81,10 @@ final class TestCluster implements AutoCloseable {
     private final AtomicLong frames = new AtomicLong();
     private final SharedLog log = new SharedLog();
     final ManualTimers timers = new ManualTimers();
+
+    /** The event loops of servers with real sockets, if the bus must call back on them as the real one does. */
+    final List<EventLoopGroup> serverLoops = new CopyOnWriteArrayList<>();
+
     final FakeServices services = new FakeServices();
     final List<Node> nodes = new CopyOnWriteArrayList<>();
 
@@ -378,7 +383,8 @@ final class TestCluster implements AutoCloseable {
 
         @Override
         public EventExecutor loop() {
-            for (EventLoopGroup group : List.of(loops, busLoops)) {
+            for (EventLoopGroup group : Stream.concat(Stream.of(loops, busLoops), serverLoops.stream())
+                    .toList()) {
                 for (EventExecutor loop : group) {
                     if (loop.inEventLoop()) {
                         return loop;

@@ -54,6 +54,9 @@ abstract class TestNodeBus implements NodeBus {
     /** Selects the outgoing frames that are silently dropped. */
     volatile Predicate<ByteBuf> dropsFrames = frame -> false;
 
+    /** Whether frames for dead nodes are returned only by {@link #returnFramesNow}, including those sent after the loss. */
+    volatile boolean returnsOnRequest;
+
     volatile boolean cutOff;
 
     volatile boolean congested;
@@ -111,8 +114,32 @@ abstract class TestNodeBus implements NodeBus {
         }
     }
 
+    /** Frees the frames that were kept for a return which did not happen. */
+    void releaseUnacknowledged() {
+        unacknowledged.stream()
+                .filter(unacknowledged::remove)
+                .forEach(back -> back.frame().release());
+    }
+
     /** Returns the unacknowledged frames that this node has sent to the lost node. */
     void onReturned(NodeId lost) {
+        if (!returnsOnRequest) {
+            returnFrames(lost);
+        }
+    }
+
+    @Override
+    public void returnFramesNow() {
+        if (returnsOnRequest) {
+            unacknowledged.stream()
+                    .map(ReturnedFrame::node)
+                    .distinct()
+                    .filter(node -> other(node).dead)
+                    .forEach(this::returnFrames);
+        }
+    }
+
+    private void returnFrames(NodeId lost) {
         for (ReturnedFrame back : unacknowledged) {
             if (back.node().equals(lost) && unacknowledged.remove(back)) {
                 returnHandler.accept(back);

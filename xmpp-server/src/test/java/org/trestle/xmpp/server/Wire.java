@@ -19,7 +19,11 @@ final class Wire implements AutoCloseable {
     private final StringBuilder unread = new StringBuilder();
 
     Wire(InetSocketAddress address) throws IOException {
-        socket = new Socket(address.getAddress(), address.getPort());
+        this(new Socket(address.getAddress(), address.getPort()));
+    }
+
+    Wire(Socket connected) throws IOException {
+        socket = connected;
         socket.setSoTimeout(90_000);
         socket.setTcpNoDelay(true);
         in = socket.getInputStream();
@@ -63,8 +67,12 @@ final class Wire implements AutoCloseable {
     }
 
     static Wire component(InetSocketAddress address, String name, String secret) throws Exception {
+        return component(address, name, secret, "trestle.test");
+    }
+
+    static Wire component(InetSocketAddress address, String name, String secret, String domain) throws Exception {
         Wire wire = new Wire(address);
-        Matcher header = wire.send("<stream:stream to='" + name + ".trestle.test' xmlns='jabber:component:accept'"
+        Matcher header = wire.send("<stream:stream to='" + name + "." + domain + "' xmlns='jabber:component:accept'"
                         + " xmlns:stream='http://etherx.jabber.org/streams'>")
                 .until("<stream:stream[^>]* id=['\"]([^'\"]+)['\"][^>]*>");
         return wire.send("<handshake>" + TestCluster.digest(header.group(1), secret) + "</handshake>");

@@ -36,6 +36,7 @@ import org.trestle.node.edge.PublishedName;
 import org.trestle.node.edge.serve.PublishedCertificates;
 import org.trestle.node.pki.CertificateChain;
 import org.trestle.node.pki.IdentityLoader;
+import org.trestle.node.settings.FederatedDomains;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.turn.RelayNameFinder;
 import org.trestle.turn.journal.TerminalEscaper;
@@ -242,7 +243,8 @@ public final class EdgeCommands {
                         .map(EdgeOverview::link)
                         .toList(),
                 parts.store().published(),
-                parts.domains().get());
+                parts.domains().get(),
+                FederatedDomains.of(parts.cluster().tables(), parts.domains().get()));
     }
 
     private List<String> log(Request request) throws ConsoleException {

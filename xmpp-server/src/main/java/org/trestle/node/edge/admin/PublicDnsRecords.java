@@ -26,8 +26,10 @@ record PublicDnsRecords(List<String> records, List<String> silent) {
             .with("missingEdges", Schema.list(Schema.TEXT), PublicDnsRecords::silent)
             .withText(PublicDnsRecords::text);
 
-    /** @param domains the XMPP domains, whose SRV records lead native clients to the first published name */
-    static PublicDnsRecords of(List<LinkState> links, List<PublishedName> published, List<String> domains) {
+    /** @param domains the XMPP domains, whose SRV records lead native clients to the first published name
+     * @param federated the domains that other servers look up */
+    static PublicDnsRecords of(
+            List<LinkState> links, List<PublishedName> published, List<String> domains, List<String> federated) {
         List<EdgeProfile> edges = links.stream()
                 .flatMap(link -> Stream.ofNullable(link.profile()))
                 .toList();
@@ -51,6 +53,12 @@ record PublicDnsRecords(List<String> records, List<String> silent) {
                             + " " + names.get(0) + ".");
                 }
             }
+        }
+        for (String domain : names.isEmpty() ? List.<String>of() : federated) {
+            edges.stream()
+                    .filter(edge -> edge.serverPort() != 0)
+                    .forEach(edge -> records.add("_xmpp-server._tcp." + HostNames.ascii(domain) + ". IN SRV 10 1 "
+                            + edge.serverPort() + " " + names.get(0) + "."));
         }
         return new PublicDnsRecords(
                 List.copyOf(records),

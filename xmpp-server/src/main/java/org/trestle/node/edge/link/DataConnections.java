@@ -3,11 +3,15 @@ package org.trestle.node.edge.link;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelInitializer;
+import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import java.util.Set;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.trestle.edge.protocol.ControlMessage;
+import org.trestle.edge.protocol.TunnelTicket;
+import org.trestle.net.Dialer;
 import org.trestle.net.buffer.BufferGuard;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.node.edge.EdgeRecord;
@@ -78,6 +82,17 @@ final class DataConnections {
                     channel,
                     ConnectionPeer.throughEdge(edge.name(), request.client(), request.server()));
         });
+    }
+
+    /** Dials the data connection for a server to which the edge has connected. The channel is as {@link Dialer} returns it. */
+    CompletionStage<Channel> dialOutbound(EdgeRecord edge, TunnelTicket ticket, EventLoop loop) {
+        return Dialer.connect(edge.address(), loop, ControlConnection.CONNECT_TIMEOUT)
+                .thenApply(channel -> {
+                    open.add(channel);
+                    channel.closeFuture().addListener(closed -> open.remove(channel));
+                    channel.writeAndFlush(ticket.preamble());
+                    return channel;
+                });
     }
 
     /** Resets all connections. Resumable sessions then wait for their clients. Must be called by one thread at a time. */

@@ -1,18 +1,24 @@
 package org.trestle.node.edge.link;
 
+import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.util.concurrent.Future;
+import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.channels.ClosedChannelException;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Deque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -22,9 +28,13 @@ import org.trestle.edge.protocol.ControlMessage;
 import org.trestle.edge.protocol.EdgePolicy;
 import org.trestle.edge.protocol.EdgeProfile;
 import org.trestle.edge.protocol.EdgeReport;
+import org.trestle.edge.protocol.TunnelTicket;
 import org.trestle.node.edge.EdgeCredentials;
 import org.trestle.node.edge.EdgeRecord;
 import org.trestle.turn.credentials.CredentialSnapshot;
+import org.trestle.xmpp.federation.policy.FederationMode;
+import org.trestle.xmpp.federation.policy.FederationStore;
+import org.trestle.xmpp.federation.stream.ServerXml;
 
 /**
  * This node's control link to one edge. It dials again whenever the link is down. If the edge is silent for its timeout, the link's
@@ -50,6 +60,7 @@ final class EdgeLink {
     private final DataConnections data;
     private final Deque<CompletableFuture<EdgeReport>> statusRequests = new ArrayDeque<>();
 
+    private final Map<TunnelTicket, CompletableFuture<Void>> connectRequests = new HashMap<>();
     private EdgeRecord edge;
     private @Nullable ControlConnection connection;
     private @Nullable Future<?> nextTick;
@@ -88,7 +99,11 @@ final class EdgeLink {
      * deriving the policy again.
      */
     private record PolicySource(
-            Set<String> members, boolean draining, List<String> names, CredentialSnapshot credentials) {}
+            Set<String> members,
+            boolean draining,
+            List<String> names,
+            CredentialSnapshot credentials,
+            boolean federating) {}
 
     private record Published(LinkState state, long changedNanos) {}
 
@@ -207,7 +222,8 @@ final class EdgeLink {
                             .collect(Collectors.toSet()),
                     edge.draining(),
                     parts.store().names(),
-                    parts.credentials().get());
+                    parts.credentials().get(),
+                    new FederationStore(parts.cluster().tables()).mode() != FederationMode.OFF);
             boolean changed = !source.equals(sentPolicy);
             // The new value is stored even if it is equal, so that the next comparison finds the same credential
             // snapshot instance and is fast.
@@ -217,7 +233,8 @@ final class EdgeLink {
                         source.members(),
                         source.draining(),
                         Set.copyOf(source.names()),
-                        EdgeCredentials.forEdge(edge, source.credentials()))));
+                        EdgeCredentials.forEdge(edge, source.credentials()),
+                        source.federating())));
             }
         }
         long now = System.nanoTime();
@@ -252,6 +269,13 @@ final class EdgeLink {
         } else if (message instanceof ControlMessage.Open request) {
             data.dial(
                     edge, request, () -> node.loop().execute(() -> send(new ControlMessage.Decline(request.ticket()))));
+        } else if (message instanceof ControlMessage.Connected result) {
+            CompletableFuture<Void> request = connectRequests.remove(result.ticket());
+            if (request != null && result.failure().isEmpty()) {
+                request.complete(null);
+            } else if (request != null) {
+                request.completeExceptionally(new IOException(ServerXml.printable(result.failure())));
+            }
         } else if (message instanceof ControlMessage.Status status && !statusRequests.isEmpty()) {
             statusRequests.remove().complete(status.report());
         }
@@ -303,6 +327,27 @@ final class EdgeLink {
         while (!statusRequests.isEmpty()) {
             statusRequests.remove().completeExceptionally(new ClosedChannelException());
         }
+    }
+
+    /** Returns whether the edge can connect to other servers now. */
+    boolean connectsToServers() {
+        return up && welcomed && !edge.draining() && profile != null && profile.serverPort() != 0;
+    }
+
+    /** Connects to another server through the edge. The ticket must be new. */
+    CompletionStage<Channel> connect(InetSocketAddress server, TunnelTicket ticket, EventLoop loop) {
+        CompletableFuture<Void> connected = new CompletableFuture<>();
+        connectRequests.put(ticket, connected);
+        node.loop()
+                .schedule(
+                        () -> {
+                            connectRequests.remove(ticket);
+                            connected.completeExceptionally(new IOException("the edge did not answer"));
+                        },
+                        GREETING_TIMEOUT.toMillis(),
+                        TimeUnit.MILLISECONDS);
+        send(new ControlMessage.Connect(ticket, server));
+        return connected.thenCompose(done -> data.dialOutbound(edge, ticket, loop));
     }
 
     /** Asks the edge for its report. When the report arrives, the edge has applied the current policy of this node. */

@@ -1,9 +1,13 @@
 package org.trestle.node.edge.link;
 
+import io.netty.channel.Channel;
 import io.netty.channel.EventLoop;
 import io.netty.channel.EventLoopGroup;
 import io.netty.util.concurrent.Future;
+import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.nio.channels.ClosedChannelException;
+import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
@@ -23,6 +27,7 @@ import org.trestle.cluster.api.Subscription;
 import org.trestle.edge.protocol.ControlMessage;
 import org.trestle.edge.protocol.EdgeProfile;
 import org.trestle.edge.protocol.EdgeReport;
+import org.trestle.edge.protocol.TunnelTicket;
 import org.trestle.net.Transports;
 import org.trestle.node.edge.EdgeRecord;
 import org.trestle.node.edge.EdgeStore;
@@ -39,6 +44,7 @@ public final class EdgeLinks implements AutoCloseable {
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
 
     private final Parts parts;
+    private final SecureRandom random = new SecureRandom();
     private final EventLoopGroup group = Transports.group(1, "edge-control");
     private final EventLoop loop = group.next();
     private final Map<String, EdgeLink> links = new ConcurrentSkipListMap<>();
@@ -170,6 +176,22 @@ public final class EdgeLinks implements AutoCloseable {
             }
         });
         return report;
+    }
+
+    /** Connects to another XMPP server through a randomly chosen edge. The channel is as {@link Dialer} returns it. */
+    public CompletionStage<Channel> connect(InetSocketAddress server, EventLoop target) {
+        return CompletableFuture.supplyAsync(
+                        () -> links.values().stream()
+                                .filter(EdgeLink::connectsToServers)
+                                .toList(),
+                        loop)
+                .thenComposeAsync(
+                        usable -> usable.isEmpty()
+                                ? CompletableFuture.failedFuture(
+                                        new IOException("no edge with the option trestle.edge.server is connected"))
+                                : usable.get(random.nextInt(usable.size()))
+                                        .connect(server, TunnelTicket.create(random), target),
+                        loop);
     }
 
     /** Presents a token to a new edge. The stage fails with a {@link ConsoleException} that names the cause. */

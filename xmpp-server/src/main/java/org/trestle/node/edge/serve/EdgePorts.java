@@ -16,7 +16,7 @@ import org.trestle.net.port.SharedPort;
 import org.trestle.node.edge.link.TunnelledClients;
 
 /**
- * Passes each connection that an edge tunnels to this node to one of four services: XMPP, the public HTTP routes, the
+ * Passes each connection that an edge tunnels to this node to a public service: XMPP for clients or servers, the public HTTP routes, the
  * SOCKS5 proxy or ACME. The administration, the metrics and the component port therefore cannot be reached through an edge.
  */
 public final class EdgePorts implements TunnelledClients, AutoCloseable {
@@ -31,17 +31,28 @@ public final class EdgePorts implements TunnelledClients, AutoCloseable {
      * @param http the HTTP server for redirects and HTTP-01 challenges
      * @param acme the service for TLS-ALPN-01 challenges
      * @param socks the SOCKS5 proxy for file transfers
+     * @param servers the service for other XMPP servers
      */
     public record Services(
-            PortService xmpp, PortService https, PortService http, PortService acme, PortService socks) {}
+            PortService xmpp,
+            PortService https,
+            PortService http,
+            PortService acme,
+            PortService socks,
+            PortService servers) {}
 
     /** @param accepting whether this node accepts new clients */
     public EdgePorts(Services services, BooleanSupplier accepting, DetectionLimits limits, BufferBudgets buffers) {
         this.accepting = accepting;
         Map.of(
-                        PublicPort.HTTPS, List.of(services.https(), services.xmpp(), services.acme(), services.socks()),
-                        PublicPort.CLIENT, List.of(services.xmpp()),
-                        PublicPort.HTTP, List.of(services.http()))
+                        PublicPort.HTTPS,
+                        List.of(services.https(), services.xmpp(), services.acme(), services.socks()),
+                        PublicPort.CLIENT,
+                        List.of(services.xmpp()),
+                        PublicPort.HTTP,
+                        List.of(services.http()),
+                        PublicPort.SERVER,
+                        List.of(services.servers()))
                 .forEach((port, served) -> ports.put(
                         port,
                         SharedPort.withoutSocket(new SharedPort.Settings(

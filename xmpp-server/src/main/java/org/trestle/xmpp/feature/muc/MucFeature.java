@@ -24,6 +24,7 @@ import org.trestle.xmpp.feature.muc.maintenance.RoomCleanup;
 import org.trestle.xmpp.feature.muc.maintenance.RoomMemoryReclaimer;
 import org.trestle.xmpp.feature.muc.maintenance.StaleOccupantCleaner;
 import org.trestle.xmpp.feature.muc.occupantid.OccupantIds;
+import org.trestle.xmpp.feature.muc.protocol.RemoteOccupantLimiter;
 import org.trestle.xmpp.feature.muc.protocol.RoomExtension;
 import org.trestle.xmpp.feature.muc.protocol.RoomPresenceHandler;
 import org.trestle.xmpp.feature.muc.protocol.RoomStanzaDispatcher;
@@ -93,7 +94,9 @@ public final class MucFeature implements Feature {
                 writer,
                 new RoomBacklog(featureServices.registry()));
         ReservedNicknames names = new ReservedNicknames(cluster.tables());
-        RoomPresenceHandler presenceHandler = new RoomPresenceHandler(store, names);
+        RemoteOccupantLimiter remoteOccupants =
+                new RemoteOccupantLimiter(store, featureServices.endpoints()::remoteDomains);
+        RoomPresenceHandler presenceHandler = new RoomPresenceHandler(store, names, remoteOccupants);
         List<RoomExtension> extensions = new CopyOnWriteArrayList<>();
         rooms = new Rooms(
                 writer,
@@ -109,6 +112,11 @@ public final class MucFeature implements Feature {
             @Override
             public boolean serves(String domain) {
                 return services.test(domain) || store.hasRules(domain);
+            }
+
+            @Override
+            public boolean federates(String domain) {
+                return !store.hasRules(domain); // Meetings are not open to other servers.
             }
 
             @Override
@@ -129,6 +137,7 @@ public final class MucFeature implements Feature {
                 },
                 broadcaster::settled));
         context.untilClosed(new RoomArchiveCleaner(featureServices, store).start());
+        remoteOccupants.start();
         context.untilClosed(ledger.follow());
         context.untilClosed(quota.follow());
         context.untilClosed(cleanup::close);

@@ -232,7 +232,7 @@ final class SubscriptionRules implements PresenceRules {
         }
         if (exists(account)) {
             Jid contact = from.bare();
-            rosters.change(account, null, (roster, none) -> {
+            CompletionStage<Void> changed = rosters.change(account, null, (roster, none) -> {
                         SubscriptionTransitions.Received received = SubscriptionTransitions.received(
                                 roster, contact, presence.type(), storedContent(presence));
                         Presence.Type answer = received.answer();
@@ -244,6 +244,10 @@ final class SubscriptionRules implements PresenceRules {
                                 null);
                     })
                     .thenAccept(draft -> onward(draft, presence, sender));
+            if (sender instanceof Endpoint endpoint) {
+                endpoint.pending(presence, changed);
+                endpoint.deferAckUntil(changed);
+            }
         }
         return true;
     }

@@ -5,6 +5,7 @@ import java.util.HashSet;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiConsumer;
+import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Attachment;
@@ -47,10 +48,14 @@ public final class PresenceTracker implements Directory.Listener {
     private final BusLink link;
     private final RouteMeters meters;
     private final PresenceLedger ledger;
+    private final Predicate<String> isRemote;
     private final Set<PresenceOrigin> unverified = ConcurrentHashMap.newKeySet();
     private BiConsumer<Endpoint, Presence> unavailableSender = (endpoint, presence) -> {};
 
-    public PresenceTracker(RouterDependencies dependencies, BusLink link, RouteMeters meters) {
+    /** @param isRemote whether a domain belongs to another server, which sends its users' unavailable presence itself */
+    public PresenceTracker(
+            RouterDependencies dependencies, BusLink link, RouteMeters meters, Predicate<String> isRemote) {
+        this.isRemote = isRemote;
         this.self = dependencies.cluster()::self;
         this.directory = dependencies.cluster().directory();
         this.tables = dependencies.cluster().tables();
@@ -98,7 +103,10 @@ public final class PresenceTracker implements Directory.Listener {
     void onAvailable(Presence presence, Envelope envelope, Endpoint endpoint) {
         Jid from = presence.from();
         Jid to = presence.to();
-        if (from != null && to != null && !from.equals(endpoint.address())) {
+        if (from != null
+                && to != null
+                && !from.equals(endpoint.address())
+                && !isFromRemoteUser(from, envelope.priority())) {
             PresenceOrigin sender = PresenceOrigin.of(from, envelope.source());
             if (!track(sender, watcher(endpoint, to), envelope.priority())) {
                 return;
@@ -110,6 +118,11 @@ public final class PresenceTracker implements Directory.Listener {
         }
     }
 
+    /** The priority distinguishes a remote user from a component whose domain has just been removed. */
+    private boolean isFromRemoteUser(Jid from, Priority sender) {
+        return sender == Priority.ANONYMOUS && isRemote.test(from.domain());
+    }
+
     /**
      * Stops tracking a sender whose unavailable presence is about to be delivered. Returns false if the endpoint was
      * already notified, because the directory change arrived first. Runs on the endpoint's event loop.
@@ -117,7 +130,7 @@ public final class PresenceTracker implements Directory.Listener {
     boolean onUnavailable(Presence presence, @Nullable StanzaSource source, Endpoint endpoint) {
         Jid from = presence.from();
         Jid to = presence.to();
-        if (from == null || to == null) {
+        if (from == null || to == null || (source != null && isFromRemoteUser(from, source.priority()))) {
             return true;
         }
         PresenceOrigin sender = PresenceOrigin.of(from, source);

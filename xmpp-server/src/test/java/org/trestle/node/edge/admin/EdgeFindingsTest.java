@@ -73,7 +73,8 @@ final class EdgeFindingsTest {
     }
 
     private EdgeProfile profile() {
-        return new EdgeProfile(address(publicAddress), 443, 5222, 80, 3478, 0, "turn.example.net", 24000, 29999, 3000);
+        return new EdgeProfile(
+                address(publicAddress), 443, 5222, 80, 3478, 0, "turn.example.net", 24000, 29999, 3000, 0);
     }
 
     private EdgeReport report() {

@@ -11,6 +11,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.endpoint.RemoteDomains;
 import org.trestle.xmpp.feature.muc.delivery.DeliveryBatch.Recipient;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
 import org.trestle.xmpp.feature.muc.model.Occupant;
@@ -77,7 +78,7 @@ final class RoomDelivery {
      * @param of all occupants of the room
      * @param changes the {@link Endpoints#modificationCount} at which this value was computed
      * @param here the occupants that are connected to this node, by event loop
-     * @param replicated the occupants whose session replicas this node holds
+     * @param replicated the occupants whose session replicas this node holds, and those of other servers
      */
     private record Audience(
             Collection<Occupant> of, long changes, Map<EventLoop, List<Recipient>> here, List<Occupant> replicated) {}
@@ -183,7 +184,7 @@ final class RoomDelivery {
                 found.here
                         .computeIfAbsent(here.loop(), loop -> new ArrayList<>())
                         .add(new Recipient(each, here));
-            } else if (endpoints.replicas().hasReplica(each.session())) {
+            } else if (isReplicatedHere(each)) {
                 found.replicated.add(each);
             }
         }
@@ -193,7 +194,13 @@ final class RoomDelivery {
 
     /** Returns whether the occupant is connected to this node, or this node is the standby for its session. */
     boolean isServedHere(Occupant occupant) {
-        return endpoints.get(occupant.session()) != null || endpoints.replicas().hasReplica(occupant.session());
+        return endpoints.get(occupant.session()) != null || isReplicatedHere(occupant);
+    }
+
+    /** Every node builds the stanzas for the occupants of other servers, because any node may take over their link. */
+    private boolean isReplicatedHere(Occupant occupant) {
+        return RemoteDomains.isRemoteSession(occupant.session())
+                || endpoints.replicas().hasReplica(occupant.session());
     }
 
     void send(Occupant occupant, List<Stanza> all, Urgency urgency) {
@@ -235,7 +242,9 @@ final class RoomDelivery {
     }
 
     private void addToReplica(Occupant occupant, @Nullable Stanza stanza, int from) {
-        if (stanza != null && hooks.applyFilters(stanza, null) == null) {
+        if (stanza != null && RemoteDomains.isRemoteSession(occupant.session())) {
+            endpoints.remoteDomains().sendFromLog(stanza, entry);
+        } else if (stanza != null && hooks.applyFilters(stanza, null) == null) {
             endpoints.replicas().appendFromLog(occupant.session(), stanza, entry, from);
         }
     }

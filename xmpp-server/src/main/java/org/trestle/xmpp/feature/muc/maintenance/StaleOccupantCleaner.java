@@ -15,6 +15,7 @@ import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.endpoint.RemoteDomains;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
 import org.trestle.xmpp.feature.muc.model.EventOrigin;
@@ -251,7 +252,7 @@ public final class StaleOccupantCleaner implements Directory.Listener {
                     endpoints.get(session) != null || endpoints.replicas().hasReplica(session));
             removeUnadmitted(live);
             for (Occupant each : live.occupants()) {
-                if (!isHere(each) && ++removals <= MAX_REMOVALS_PER_PASS) {
+                if (!isConnected(live, each) && ++removals <= MAX_REMOVALS_PER_PASS) {
                     remove(live, each.session());
                 }
             }
@@ -264,8 +265,11 @@ public final class StaleOccupantCleaner implements Directory.Listener {
         cleanup.checkAll();
     }
 
-    private boolean isHere(Occupant occupant) {
+    private boolean isConnected(LiveRoom live, Occupant occupant) {
         Jid jid = occupant.jid();
+        if (RemoteDomains.isRemoteSession(occupant.session())) {
+            return endpoints.remoteDomains().checkReachable(live.address().domain(), jid.domain());
+        }
         if (jid instanceof FullJid full) {
             Binding binding = cluster.directory().binding(full.bareJid().toString(), full.resource());
             if (binding != null) {

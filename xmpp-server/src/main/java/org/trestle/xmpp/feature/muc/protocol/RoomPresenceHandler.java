@@ -42,9 +42,11 @@ import org.trestle.xmpp.xml.Namespaces;
 public final class RoomPresenceHandler {
     private final RoomStore store;
     private final ReservedNicknames names;
+    private final RemoteOccupantLimiter remoteOccupants;
     private final SecureRandom random = new SecureRandom();
 
-    public RoomPresenceHandler(RoomStore store, ReservedNicknames names) {
+    public RoomPresenceHandler(RoomStore store, ReservedNicknames names, RemoteOccupantLimiter remoteOccupants) {
+        this.remoteOccupants = remoteOccupants;
         this.store = store;
         this.names = names;
     }
@@ -94,6 +96,7 @@ public final class RoomPresenceHandler {
         Change.Builder change = Change.of();
         RoomRules rules = store.rules(live);
         RoomException.ifPresent(rules.checkNickname(live.address(), nick, from));
+        remoteOccupants.checkJoin(live, from, session);
         checkNickname(live, nick, from);
         Room last = live.room();
         Room before = store.isAbandoned(live) ? null : last;

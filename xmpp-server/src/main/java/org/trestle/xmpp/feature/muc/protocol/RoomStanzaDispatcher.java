@@ -261,8 +261,9 @@ public final class RoomStanzaDispatcher {
     private void toRoom(Message message, BareJid room, Endpoint sender) throws RoomException {
         if (message.type() == Message.Type.GROUPCHAT) {
             // A message that the client resends through another node may already have been committed.
-            boolean mayBeDuplicate = sender instanceof ClientSession session
-                    && session.management().inbound().hasRecentlyMigrated();
+            boolean mayBeDuplicate = sender.mayBeResending()
+                    || (sender instanceof ClientSession session
+                            && session.management().inbound().hasRecentlyMigrated());
             int number =
                     sender.sequenceNumber(); // The sequence number is available only while this stanza is being routed.
             if (sender instanceof ClientSession session

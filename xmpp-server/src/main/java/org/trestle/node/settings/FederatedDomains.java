@@ -1,0 +1,32 @@
+package org.trestle.node.settings;
+
+import java.util.List;
+import java.util.stream.Stream;
+import org.trestle.cluster.api.Tables;
+import org.trestle.xmpp.feature.jitsi.JitsiInstallation;
+import org.trestle.xmpp.feature.jitsi.JitsiInstallations;
+import org.trestle.xmpp.feature.muc.store.RoomServices;
+import org.trestle.xmpp.federation.policy.FederationMode;
+import org.trestle.xmpp.federation.policy.FederationStore;
+
+/** Lists the local domains that need DNS records and certificates for other servers. */
+public final class FederatedDomains {
+    private FederatedDomains() {}
+
+    /** Returns the account domains followed by the room services, or an empty list while federation is off. */
+    public static List<String> of(Tables tables, List<String> accountDomains) {
+        if (new FederationStore(tables).mode() == FederationMode.OFF) {
+            return List.of();
+        }
+        // The domains that exist only for Jitsi Meet are not published in DNS.
+        List<JitsiInstallation> jitsi = List.copyOf(JitsiInstallations.all(tables));
+        List<String> own = accountDomains.stream()
+                .filter(domain -> jitsi.stream()
+                        .noneMatch(each -> domain.equals(each.serviceAccountDomain()) || domain.equals(each.guests())))
+                .toList();
+        return Stream.concat(own.stream(), RoomServices.all(tables, own).stream())
+                .filter(domain -> jitsi.stream().noneMatch(each -> domain.equals(each.rooms())))
+                .distinct()
+                .toList();
+    }
+}

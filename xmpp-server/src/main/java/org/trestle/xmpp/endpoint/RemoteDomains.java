@@ -1,0 +1,80 @@
+package org.trestle.xmpp.endpoint;
+
+import io.netty.buffer.ByteBuf;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaError;
+
+/** The interface through which the router and the rooms reach other servers. The federation package implements it. Thread-safe. */
+public interface RemoteDomains {
+    /** Reaches no other server. */
+    RemoteDomains NONE = new RemoteDomains() {
+        @Override
+        public StanzaError send(Stanza stanza, @Nullable StanzaSource source, StanzaOrigin origin) {
+            return notReachable(stanza);
+        }
+
+        @Override
+        public void sendFromLog(Stanza stanza, long logIndex) {}
+
+        @Override
+        public boolean checkReachable(String local, String remote) {
+            return true;
+        }
+
+        @Override
+        public boolean admitsOccupant(int ofDomain, int total) {
+            return false;
+        }
+
+        @Override
+        public void receive(NodeId from, ByteBuf frame, boolean senderLost) {}
+
+        @Override
+        public void returned(ByteBuf frame) {}
+    };
+
+    /** The prefix of the session ID of a user of another server. No other session ID contains a colon. */
+    String SESSION_PREFIX = "remote:";
+
+    /** Returns whether a session ID, such as that of a room occupant, belongs to a user of another server. */
+    static boolean isRemoteSession(String session) {
+        return session.startsWith(SESSION_PREFIX);
+    }
+
+    /** Returns the error for a stanza to a domain with which this server does not federate. */
+    static StanzaError notReachable(Stanza stanza) {
+        return StanzaError.of(
+                StanzaError.Condition.REMOTE_SERVER_NOT_FOUND,
+                "this server does not reach "
+                        + Objects.requireNonNull(stanza.to()).domain());
+    }
+
+    /** Queues a stanza for another server. Returns the error to bounce it with, or null if it was accepted. */
+    @Nullable
+    StanzaError send(Stanza stanza, @Nullable StanzaSource source, StanzaOrigin origin);
+
+    /**
+     * Queues a stanza that every node derives from the same log entry, so that exactly one node sends it. Must be called
+     * on the thread that applies the log.
+     */
+    void sendFromLog(Stanza stanza, long logIndex);
+
+    /**
+     * Returns false if this node knows that the remote server is gone or not allowed. The link is kept up for a while after
+     * each call, so that a later call notices the loss of a server to which nothing is sent.
+     */
+    boolean checkReachable(String local, String remote);
+
+    /** Returns whether one more remote user may join a room, given the numbers of remote occupants in all rooms. */
+    boolean admitsOccupant(int ofDomain, int total);
+
+    /** Handles a federation frame from another node. The frame must not be retained. */
+    void receive(NodeId from, ByteBuf frame, boolean senderLost);
+
+    /** Handles a federation frame that the bus has returned to this node. The frame must not be retained. */
+    void returned(ByteBuf frame);
+}

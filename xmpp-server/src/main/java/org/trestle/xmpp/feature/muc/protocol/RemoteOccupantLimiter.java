@@ -1,0 +1,97 @@
+package org.trestle.xmpp.feature.muc.protocol;
+
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.trestle.xmpp.endpoint.RemoteDomains;
+import org.trestle.xmpp.feature.muc.model.LiveRoom;
+import org.trestle.xmpp.feature.muc.model.Occupant;
+import org.trestle.xmpp.feature.muc.model.RoomException;
+import org.trestle.xmpp.feature.muc.model.RoomListener;
+import org.trestle.xmpp.feature.muc.store.RoomStore;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.StanzaError;
+
+/**
+ * Limits what users of other servers can store in rooms: they create no rooms, and their number is limited per domain and
+ * in total. Thread-safe.
+ */
+public final class RemoteOccupantLimiter implements RoomListener {
+    private record Seat(BareJid room, String session) {}
+
+    private final RoomStore store;
+    private final Supplier<RemoteDomains> federation;
+    private final Map<Seat, String> domains = new HashMap<>();
+    private final Map<String, Integer> counts = new HashMap<>();
+    private final Object lock = new Object();
+
+    public RemoteOccupantLimiter(RoomStore store, Supplier<RemoteDomains> federation) {
+        this.store = store;
+        this.federation = federation;
+    }
+
+    /** Counts the present occupants, and follows the changes from now on. */
+    public void start() {
+        store.listen(this);
+        store.all().forEach(live -> live.occupants().forEach(occupant -> onJoined(live.address(), occupant, false)));
+    }
+
+    /** Refuses a remote user who would create the room or exceed a limit. Any other sender passes. */
+    void checkJoin(LiveRoom live, Jid user, String session) throws RoomException {
+        if (!RemoteDomains.isRemoteSession(session) || live.occupantOf(session) != null) {
+            return;
+        }
+        RoomException.when(
+                live.room() == null || store.isAbandoned(live),
+                StanzaError.Condition.NOT_ALLOWED,
+                "only users of this server may create rooms here");
+        synchronized (lock) {
+            if (!admits(user)) {
+                // A snapshot from the leader removes occupants without events, so the counts may be too high.
+                List.copyOf(domains.keySet()).stream()
+                        .filter(seat -> store.at(seat.room()).occupantOf(seat.session()) == null)
+                        .forEach(this::remove);
+            }
+            RoomException.when(
+                    !admits(user),
+                    StanzaError.Condition.RESOURCE_CONSTRAINT,
+                    "too many users of other servers are in the rooms of this server; try again later");
+        }
+    }
+
+    private boolean admits(Jid user) {
+        return federation.get().admitsOccupant(counts.getOrDefault(user.domain(), 0), domains.size());
+    }
+
+    @Override
+    public void onJoined(BareJid room, Occupant occupant, boolean isLocal) {
+        if (RemoteDomains.isRemoteSession(occupant.session())) {
+            synchronized (lock) {
+                if (domains.put(
+                                new Seat(room, occupant.session()),
+                                occupant.jid().domain())
+                        == null) {
+                    counts.merge(occupant.jid().domain(), 1, Integer::sum);
+                }
+            }
+        }
+    }
+
+    @Override
+    public void onLeft(BareJid room, Occupant occupant, boolean isLocal) {
+        if (RemoteDomains.isRemoteSession(occupant.session())) {
+            synchronized (lock) {
+                remove(new Seat(room, occupant.session()));
+            }
+        }
+    }
+
+    private void remove(Seat seat) {
+        String domain = domains.remove(seat);
+        if (domain != null) {
+            counts.computeIfPresent(domain, (same, count) -> count == 1 ? null : count - 1);
+        }
+    }
+}

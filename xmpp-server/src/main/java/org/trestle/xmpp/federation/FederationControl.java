@@ -1,0 +1,27 @@
+package org.trestle.xmpp.federation;
+
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import org.trestle.xmpp.federation.connect.ConnectionStep;
+import org.trestle.xmpp.federation.policy.DomainPair;
+
+/** The interface through which commands inspect and test federation on a node. Thread-safe. */
+public interface FederationControl {
+    /** Returns the state of this node, after its port has been opened or closed as the settings require. */
+    CompletionStage<FederationStatus> status();
+
+    /**
+     * Connects and authenticates without sending a stanza.
+     *
+     * @param steps receives each step on the event loop
+     * @return the step that explains the failure, or nothing if the peer has accepted this server
+     */
+    CompletionStage<Optional<ConnectionStep>> probe(DomainPair pair, Consumer<ConnectionStep> steps);
+
+    /** Returns whether a local domain is available to other servers. */
+    boolean isFederated(String domain);
+
+    /** Returns why other servers would not accept this node's certificate for a local domain, or nothing if they would. */
+    CompletionStage<Optional<String>> checkOwnCertificate(String domain);
+}

@@ -1,0 +1,235 @@
+package org.trestle.xmpp.federation;
+
+import io.netty.bootstrap.ServerBootstrap;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelInitializer;
+import io.netty.channel.ChannelOption;
+import io.netty.channel.EventLoopGroup;
+import java.net.InetSocketAddress;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.net.AcceptGuard;
+import org.trestle.net.Admission;
+import org.trestle.net.EventCounters;
+import org.trestle.net.OptionalTlsDetector;
+import org.trestle.net.SwitchableListener;
+import org.trestle.net.Transports;
+import org.trestle.net.peer.ConnectionPeer;
+import org.trestle.net.peer.PeerLogLimiter;
+import org.trestle.net.peer.ProxyProtocolHandler;
+import org.trestle.xmpp.federation.connect.DialbackResponder;
+import org.trestle.xmpp.federation.connect.EstablishedStream;
+import org.trestle.xmpp.federation.connect.InboundNegotiation;
+import org.trestle.xmpp.federation.link.OutboundLinks;
+import org.trestle.xmpp.federation.policy.FederationLimit;
+import org.trestle.xmpp.federation.session.FederationMeters.Event;
+import org.trestle.xmpp.federation.session.FederationServices;
+import org.trestle.xmpp.federation.session.ServerSession;
+import org.trestle.xmpp.federation.stream.ServerConnection;
+import org.trestle.xmpp.stream.StreamError;
+
+/**
+ * The server-to-server port, which accepts both STARTTLS and direct TLS, and the admission of connections from other ports.
+ * Confined to the event loop of federation.
+ */
+final class FederationPort {
+    private static final Logger LOG = LoggerFactory.getLogger(FederationPort.class);
+    private static final int MAX_UNAUTHENTICATED_PER_ADDRESS = 32;
+    private static final int MAX_REMEMBERED_REFUSALS = 50;
+    private static final Duration PROXY_HEADER_TIMEOUT = Duration.ofSeconds(10);
+
+    private final FederationServices services;
+    private final FederationSettings settings;
+    private final OutboundLinks links;
+    private final TaskMonitor monitor;
+    private final List<SwitchableListener> listeners = new ArrayList<>();
+    private final EventCounters<Admission.Event> arrivals = new EventCounters<>(Admission.Event.class);
+    private final PeerLogLimiter warnings = new PeerLogLimiter();
+    private final Set<ServerConnection> negotiating = new HashSet<>();
+    private final Map<String, String> refusals = new LinkedHashMap<>() {
+        @Override
+        protected boolean removeEldestEntry(Map.Entry<String, String> eldest) {
+            return size() > MAX_REMEMBERED_REFUSALS;
+        }
+    };
+    private Admission admission;
+    private int admissionLimit;
+    private boolean accepting;
+    private @Nullable String failure;
+
+    FederationPort(
+            FederationServices services,
+            FederationSettings settings,
+            OutboundLinks links,
+            EventLoopGroup group,
+            TaskMonitor monitor) {
+        this.services = services;
+        this.settings = settings;
+        this.links = links;
+        this.monitor = monitor;
+        this.admissionLimit = services.policy().limit(FederationLimit.CONNECTIONS);
+        this.admission = new Admission(admissionLimit, MAX_UNAUTHENTICATED_PER_ADDRESS, arrivals);
+        ServerBootstrap bootstrap = new ServerBootstrap()
+                .group(services.loop())
+                .channel(Transports.serverChannel(group))
+                .option(ChannelOption.SO_BACKLOG, AcceptGuard.BACKLOG)
+                .option(ChannelOption.RECVBUF_ALLOCATOR, AcceptGuard.batches())
+                .option(ChannelOption.SO_REUSEADDR, true)
+                .childOption(ChannelOption.TCP_NODELAY, true)
+                .childOption(ChannelOption.SO_KEEPALIVE, true)
+                .handler(new ChannelInitializer<Channel>() {
+                    @Override
+                    protected void initChannel(Channel listening) {
+                        listening.pipeline().addLast(new AcceptGuard(arrivals));
+                    }
+                })
+                .childHandler(new ChannelInitializer<Channel>() {
+                    @Override
+                    protected void initChannel(Channel channel) {
+                        identify(channel);
+                    }
+                });
+        settings.addresses().forEach(address -> listeners.add(new SwitchableListener(bootstrap, address)));
+    }
+
+    /** Opens or closes the port. The stage never fails; a port that cannot be opened is tried again by the next call. */
+    CompletionStage<Void> accept(boolean on) {
+        accepting = on;
+        int limit = services.policy().limit(FederationLimit.CONNECTIONS);
+        if (limit != admissionLimit) {
+            admissionLimit = limit;
+            admission = new Admission(limit, MAX_UNAUTHENTICATED_PER_ADDRESS, arrivals);
+        }
+        if (!on) {
+            List.copyOf(negotiating)
+                    .forEach(each -> each.fail(
+                            StreamError.Condition.SYSTEM_SHUTDOWN, "this node accepts no servers at the moment"));
+        }
+        if (failure == null && listeners.stream().allMatch(listener -> listener.isListening() == on)) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return monitor.watch(CompletableFuture.allOf(listeners.stream()
+                        .map(listener -> listener.listen(on).toCompletableFuture())
+                        .toArray(CompletableFuture[]::new)))
+                .handleAsync(
+                        (done, failed) -> {
+                            failure = failed == null
+                                    ? null
+                                    : "cannot listen for servers on port "
+                                            + settings.addresses().get(0).getPort() + ": "
+                                            + Failures.cause(failed).getMessage();
+                            return null;
+                        },
+                        services::execute);
+    }
+
+    /** Admits a connection to the port, after the PROXY protocol header if it comes from a load balancer. */
+    private void identify(Channel channel) {
+        ConnectionPeer socket = ConnectionPeer.of(channel);
+        if (!settings.proxies().isProxy(socket)) {
+            admit(channel, socket);
+            return;
+        }
+        Admission.Ticket ticket = admission.admitProxy(socket, channel::close);
+        if (ticket == null) {
+            channel.close();
+            return;
+        }
+        channel.closeFuture().addListener(closed -> ticket.release());
+        channel.pipeline()
+                .addLast(new ProxyProtocolHandler(settings.proxies(), socket, PROXY_HEADER_TIMEOUT, client -> {
+                    ticket.release();
+                    admit(channel, client);
+                }));
+    }
+
+    /** Starts the negotiation on a connection whose pipeline has at most a TLS handler, or closes it at a limit. */
+    void admit(Channel channel, ConnectionPeer peer) {
+        Admission.Ticket ticket = accepting && channel.isActive() ? admission.admit(peer, channel::close) : null;
+        if (ticket == null) {
+            channel.close();
+            return;
+        }
+        ServerConnection connection = new ServerConnection(channel, peer, settings.buffers());
+        negotiating.add(connection);
+        channel.closeFuture().addListener(closed -> {
+            negotiating.remove(connection);
+            ticket.release();
+        });
+        if (connection.tlsSession() == null) {
+            channel.pipeline()
+                    .addLast(new OptionalTlsDetector(
+                            () -> connection.watched(settings.tls().accept(null)), plain -> {}));
+        }
+        new InboundNegotiation(services.connections(), connection, new InboundNegotiation.Listener() {
+                    @Override
+                    public void established(EstablishedStream stream, DialbackResponder dialback) {
+                        negotiating.remove(connection);
+                        ticket.authenticated();
+                        ticket.established();
+                        serve(stream, dialback);
+                    }
+
+                    @Override
+                    public void refused(String remote, String reason) {
+                        recordRefusal(peer, remote, reason);
+                    }
+                })
+                .start();
+    }
+
+    /** Serves an authenticated stream. At the domain's limit, it replaces the oldest one, whose peer has probably gone. */
+    private void serve(EstablishedStream stream, DialbackResponder dialback) {
+        String remote = stream.pair().remote();
+        List<ServerSession> existing = services.sessions().stream()
+                .filter(each -> each.isOpen()
+                        && !each.stream().initiated()
+                        && each.stream().pair().remote().equals(remote))
+                .toList();
+        if (existing.size() >= services.policy().limit(FederationLimit.CONNECTIONS_PER_DOMAIN)) {
+            existing.get(0)
+                    .close(StreamError.of(
+                            StreamError.Condition.RESOURCE_CONSTRAINT, "too many connections from " + remote));
+        }
+        refusals.remove(remote);
+        services.meters().count(Event.ACCEPTED);
+        new ServerSession(services, stream).accept(dialback, links::offer);
+    }
+
+    private void recordRefusal(ConnectionPeer peer, String remote, String reason) {
+        services.meters().count(Event.AUTHENTICATION_REFUSED);
+        refusals.remove(remote);
+        refusals.put(remote, reason);
+        if (warnings.allows(peer)) {
+            LOG.info("refused the server at {} for {}: {}", peer, remote, reason);
+        }
+    }
+
+    List<InetSocketAddress> addresses() {
+        return listeners.stream()
+                .filter(SwitchableListener::isListening)
+                .map(SwitchableListener::address)
+                .toList();
+    }
+
+    @Nullable
+    String failure() {
+        return failure;
+    }
+
+    Map<String, String> refusals() {
+        return new LinkedHashMap<>(refusals);
+    }
+}

@@ -1,0 +1,105 @@
+package org.trestle.xmpp.federation.connect;
+
+import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import org.trestle.xmpp.federation.policy.DomainPair;
+import org.trestle.xmpp.federation.stream.ServerConnection;
+import org.trestle.xmpp.federation.stream.ServerXml;
+import org.trestle.xmpp.stream.ClientHeader;
+import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.xml.Element;
+
+/**
+ * Answers the dialback requests (XEP-0220) on one encrypted stream, as the receiving server and as the authoritative
+ * server. Confined to the event loop.
+ */
+public final class DialbackResponder {
+    /** Each request can cause an outbound connection, so one stream may send only this many. */
+    private static final int MAX_REQUESTS = 32;
+
+    private final ConnectionContext context;
+    private final ServerConnection connection;
+    private final String streamId;
+    private final BiConsumer<String, String> refused;
+    private int requests;
+
+    /** @param refused receives a remote domain that could not be authenticated, and the reason */
+    DialbackResponder(
+            ConnectionContext context,
+            ServerConnection connection,
+            String streamId,
+            BiConsumer<String, String> refused) {
+        this.context = context;
+        this.connection = connection;
+        this.streamId = streamId;
+        this.refused = refused;
+    }
+
+    /** Handles an element in the dialback namespace. {@code authenticated} is called if it has proved a domain. */
+    public void handle(Element request, Consumer<DomainPair> authenticated) {
+        String remote = ClientHeader.domain(request.attribute("from"));
+        String local = ClientHeader.domain(request.attribute("to"));
+        if (remote == null || local == null || request.attribute("type") != null) {
+            connection.fail(
+                    StreamError.Condition.IMPROPER_ADDRESSING,
+                    "a dialback request needs 'from' and 'to', and no 'type'");
+            return;
+        }
+        DomainPair pair = new DomainPair(local, remote);
+        if (request.name().equals("verify")) {
+            String id = Objects.requireNonNullElse(request.attribute("id"), "");
+            boolean valid = context.dialback().isValid(pair, id, request.text());
+            connection.sendXml(ServerXml.dialback("verify", pair, id, valid ? "valid" : "invalid", ""));
+        } else if (++requests > MAX_REQUESTS) {
+            connection.fail(StreamError.Condition.POLICY_VIOLATION, "too many dialback requests on one stream");
+        } else if (!context.isFederated().test(local) || !context.allows(remote)) {
+            refuse(pair, "this server does not federate between " + local + " and " + remote);
+        } else {
+            // A valid certificate proves more than dialing back would (XEP-0344 2.4).
+            connection.await(context.objection(connection.certificates(), remote), objection -> {
+                if (objection.isEmpty()) {
+                    accept(pair, authenticated);
+                } else {
+                    dialBack(pair, request.text().strip(), authenticated);
+                }
+            });
+        }
+    }
+
+    private void dialBack(DomainPair pair, String key, Consumer<DomainPair> authenticated) {
+        CompletableFuture<Optional<String>> objection = new CompletableFuture<>();
+        OutboundConnector.verify(
+                context, pair, new OutboundConnector.Verification(streamId, key), new OutboundConnector.Listener() {
+                    @Override
+                    public void established(EstablishedStream stream) {
+                        stream.connection().close(null, "the key is verified");
+                        objection.complete(Optional.empty());
+                    }
+
+                    @Override
+                    public void failed(ConnectionStep step) {
+                        objection.complete(Optional.of("dialback failed: " + step.description()));
+                    }
+                });
+        connection.await(objection, reason -> {
+            if (reason.isEmpty()) {
+                accept(pair, authenticated);
+            } else {
+                refuse(pair, reason.get());
+            }
+        });
+    }
+
+    private void accept(DomainPair pair, Consumer<DomainPair> authenticated) {
+        connection.sendXml(ServerXml.dialback("result", pair, null, "valid", ""));
+        authenticated.accept(pair);
+    }
+
+    private void refuse(DomainPair pair, String reason) {
+        refused.accept(pair.remote(), reason);
+        connection.sendXml(ServerXml.dialback("result", pair, null, "invalid", ""));
+    }
+}

@@ -1,0 +1,468 @@
+package org.trestle.xmpp.federation.link;
+
+import io.netty.buffer.ByteBuf;
+import java.time.Duration;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.NodeBus;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Tables;
+import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.federation.link.LinkOwnerStore.Owner;
+import org.trestle.xmpp.federation.policy.DomainPair;
+import org.trestle.xmpp.federation.session.FederationMeters.Event;
+import org.trestle.xmpp.federation.session.ServerSession;
+import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaCodec;
+import org.trestle.xmpp.stanza.StanzaError;
+
+/**
+ * One node's part in the link of a pair of domains. The node is the link's owner, the owner's standby, or neither, and moves
+ * between these roles as the log assigns the link. Confined to the event loop.
+ */
+final class DomainLink {
+    /** After a change of the owner, stanzas wait this long so that they cannot overtake those in flight to the previous one. */
+    private static final Duration SETTLE_DELAY = Duration.ofMillis(100);
+
+    /** Nodes without a replica leave a lost owner's link to its standby for this long. */
+    private static final Duration STANDBY_PRIORITY = Duration.ofSeconds(2);
+
+    private static final Duration REPLICA_TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration KEEP_ALIVE = Duration.ofSeconds(90);
+    private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(10);
+
+    /** The idle timeout of a link that has no stream, and of all links while the cluster is close to its limit. */
+    private static final Duration SHORT_IDLE_TIMEOUT = Duration.ofSeconds(10);
+
+    private final LinkServices services;
+    private final DomainPair pair;
+    private final @Nullable Jid creator;
+
+    /** Stanzas that were in flight to a previous owner. They precede {@link #waiting}. */
+    private final StanzaBuffer returned;
+
+    private final StanzaBuffer waiting;
+
+    /** Stanzas from the log that the owner has not queued yet. This node sends them if it becomes the owner. */
+    private final StanzaBuffer fromLog;
+
+    private final Set<StanzaSource> pausedSources = new HashSet<>(0);
+    private @Nullable Owner owner;
+    private @Nullable LinkSender sender;
+    private @Nullable OutboundQueue replica;
+    private @Nullable NodeId replicaSource;
+    private @Nullable ServerSession reverseStream;
+    private boolean ownerLost;
+    private boolean committing;
+    private int holds;
+    private long ownerLostNanos;
+    private long replicaNanos;
+    private long usedNanos;
+    private long keptAliveUntilNanos;
+    private long lastLogIndex;
+    private int lastLogNumber;
+
+    /** @param creator the local address whose stanza has caused the link, or null */
+    DomainLink(LinkServices services, DomainPair pair, @Nullable Jid creator) {
+        this.services = services;
+        this.pair = pair;
+        this.creator = creator;
+        this.returned = new StanzaBuffer(services.budget);
+        this.waiting = new StanzaBuffer(services.budget);
+        this.fromLog = new StanzaBuffer(services.budget);
+        this.usedNanos = services.federation.nanos();
+        this.keptAliveUntilNanos = usedNanos;
+    }
+
+    // Stanzas.
+
+    /** Sends a stanza that this node has routed. {@code source} is paused while the link is congested. */
+    void submit(QueuedStanza stanza, @Nullable StanzaSource source) {
+        usedNanos = stanza.queuedNanos();
+        if (isReady() && waiting.isEmpty() && returned.isEmpty()) {
+            dispatch(stanza, source);
+        } else if (services.admits(stanza, waiting.bytes())) {
+            waiting.add(stanza);
+            advance();
+        } else {
+            services.bounce(stanza, LinkServices.QUEUE_FULL);
+        }
+    }
+
+    /** Sends a stanza from another node. If this node is not the owner, one of the two is behind in the log. */
+    void forwarded(QueuedStanza stanza) {
+        if (sender == null && holds == 0) {
+            hold();
+        }
+        submit(stanza, null);
+    }
+
+    void returned(QueuedStanza stanza) {
+        returned.add(stanza);
+        if (holds == 0) {
+            hold();
+        }
+    }
+
+    void derivedFromLog(Stanza stanza, long logIndex) {
+        lastLogNumber = logIndex == lastLogIndex ? lastLogNumber + 1 : 1;
+        lastLogIndex = logIndex;
+        QueuedStanza queued = new QueuedStanza(stanza, "", lastLogNumber, logIndex, services.federation.nanos());
+        usedNanos = queued.queuedNanos();
+        if (sender != null) {
+            sender.append(queued);
+        } else if ((replica == null ? owner == null || ownerLost : replica.isAheadInLog(queued))
+                && services.admits(queued, fromLog.bytes())) {
+            fromLog.add(queued);
+            advance();
+        }
+    }
+
+    private boolean isReady() {
+        return holds == 0 && (sender != null || (owner != null && !ownerLost));
+    }
+
+    private void dispatch(QueuedStanza stanza, @Nullable StanzaSource source) {
+        if (sender != null) {
+            sender.append(stanza);
+            if (source != null
+                    && sender.isConnected()
+                    && sender.queue().stanzas().bytes() > services.maxQueueBytes() / 4) {
+                pause(source);
+            }
+            return;
+        }
+        NodeBus.SendResult result = services.cluster
+                .bus()
+                .sendOrQueue(Objects.requireNonNull(owner).node(), LinkFrame.FORWARD.with(stanza));
+        if (result == NodeBus.SendResult.UNREACHABLE) {
+            services.bounce(stanza, LinkServices.QUEUE_FULL);
+        } else if (result == NodeBus.SendResult.CONGESTED && source != null) {
+            pause(source);
+        }
+    }
+
+    /** Pauses a sender briefly. It is paused again by its next stanza if the link is still congested. */
+    private void pause(StanzaSource source) {
+        if (pausedSources.isEmpty()) {
+            services.federation.after(Duration.ofMillis(20), () -> {
+                pausedSources.forEach(each -> each.resumeReading(this));
+                pausedSources.clear();
+            });
+        }
+        if (pausedSources.add(source)) {
+            source.pauseReading(this);
+        }
+    }
+
+    private void hold() {
+        holds++;
+        services.federation
+                .loop()
+                .schedule(
+                        () -> {
+                            services.cluster.bus().returnFramesNow();
+                            holds--;
+                            advance();
+                        },
+                        SETTLE_DELAY.toMillis(),
+                        TimeUnit.MILLISECONDS);
+    }
+
+    /** Sends the buffered stanzas, or claims the link if it needs an owner. */
+    private void advance() {
+        if (isReady()) {
+            returned.drain().forEach(stanza -> dispatch(stanza, null));
+            waiting.drain().forEach(stanza -> dispatch(stanza, null));
+        } else if (sender == null
+                && isWanted()
+                && (owner == null
+                        || (ownerLost && services.federation.nanos() - ownerLostNanos > STANDBY_PRIORITY.toNanos()))) {
+            claim();
+        }
+    }
+
+    private boolean isWanted() {
+        return !returned.isEmpty()
+                || !waiting.isEmpty()
+                || !fromLog.isEmpty()
+                || isKeptAlive()
+                || reverseStream() != null;
+    }
+
+    // Ownership.
+
+    private boolean hasOwnersReplica() {
+        return replica != null && owner != null && owner.node().equals(replicaSource);
+    }
+
+    private void claim() {
+        if (!committing
+                && services.cluster.serving()
+                && services.federation.connections().allows(pair.remote())) {
+            commit(services.owners.claim(pair, owner, services.cluster.self(), hasOwnersReplica()));
+        }
+    }
+
+    private void commit(CompletionStage<Tables.Outcome> change) {
+        committing = true;
+        services.claims
+                .watch(change)
+                .whenComplete((outcome, failure) -> services.federation.execute(() -> committing = false));
+    }
+
+    void ownerChanged(@Nullable Owner next) {
+        if (next != null && owner != null && next.version() <= owner.version()) {
+            return;
+        }
+        boolean continuesReplica = hasOwnersReplica();
+        if (owner != null) {
+            hold();
+        }
+        owner = next;
+        ownerLost = false;
+        if (next != null && next.node().equals(services.cluster.self())) {
+            becomeOwner(continuesReplica);
+        } else {
+            if (sender != null) {
+                List<QueuedStanza> unacknowledged = sender.stop();
+                sender = null;
+                if (next == null || !next.hasReplica()) {
+                    unacknowledged.forEach(stanza -> returned.add(services.numbered(stanza.stanza())));
+                }
+            }
+            if (!hasOwnersReplica()) {
+                dropReplica();
+                fromLog.drain();
+            }
+        }
+        advance();
+    }
+
+    private void becomeOwner(boolean continuesReplica) {
+        if (sender != null) {
+            return;
+        }
+        OutboundQueue queue = continuesReplica && replica != null ? replica : new OutboundQueue(services.budget);
+        if (continuesReplica) {
+            replica = null;
+            services.federation.meters().count(Event.TAKEN_OVER);
+            keepAlive();
+        }
+        dropReplica();
+        LinkSender started = new LinkSender(services, pair, queue, this::isKeptAlive, this::reverseStream);
+        sender = started;
+        usedNanos = services.federation.nanos();
+        fromLog.drain().forEach(started::append);
+        started.checkSessions();
+        started.connect();
+    }
+
+    /** Starts the failover if the node owns this link. */
+    void nodeLost(NodeId node) {
+        if (owner == null || sender != null || !owner.node().equals(node)) {
+            return;
+        }
+        markOwnerLost();
+        Owner lost = owner;
+        services.cluster
+                .bus()
+                .whenDrained(
+                        node,
+                        () -> services.federation.execute(() -> {
+                            if (lost.equals(owner) && hasOwnersReplica()) {
+                                claim();
+                            }
+                        }));
+    }
+
+    private void markOwnerLost() {
+        if (!ownerLost) {
+            ownerLost = true;
+            ownerLostNanos = services.federation.nanos();
+        }
+    }
+
+    /** Moves the link away from this node. Returns false if that needs a standby which does not exist. */
+    boolean handOver() {
+        return sender == null || sender.handOver();
+    }
+
+    /** Gives the link up because the server stops without a standby. Its stanzas are bounced. */
+    void abandon() {
+        if (sender != null && owner != null) {
+            StanzaError error = StanzaError.of(
+                    StanzaError.Condition.REMOTE_SERVER_TIMEOUT, "this server is stopping; send the stanza again");
+            sender.stop().forEach(stanza -> services.bounce(stanza, error));
+            sender = null;
+            ownerLost = true;
+            commit(services.owners.release(pair, owner));
+        }
+        dropReplica();
+        Stream.of(returned, waiting, fromLog).forEach(StanzaBuffer::drain);
+    }
+
+    // The replica.
+
+    /** Applies a frame from the owner. {@code in} is positioned after the key. */
+    void replicate(NodeId from, LinkFrame kind, ByteBuf in) {
+        if (kind == LinkFrame.RESET && sender == null) {
+            dropReplica();
+            replica = new OutboundQueue(services.budget);
+            replica.readState(in);
+            replicaSource = from;
+        }
+        OutboundQueue queue = replica;
+        if (queue == null || !from.equals(replicaSource)) {
+            return;
+        }
+        replicaNanos = services.federation.nanos();
+        switch (kind) {
+            case PRESENCE -> {
+                FullJid session = (FullJid) Jid.of(StanzaCodec.text(in));
+                while (in.isReadable()) {
+                    queue.presences().add(session, Jid.of(StanzaCodec.text(in)));
+                }
+            }
+            case TRIM -> queue.trim(in.readInt());
+            case STREAM -> {
+                String id = StanzaCodec.text(in);
+                queue.startStream(id.isEmpty() ? null : id);
+            }
+            case DROP -> dropReplica();
+            case HAND_OVER -> {
+                if (hasOwnersReplica()) {
+                    claim();
+                }
+            }
+            default -> fromLog.removeWhile(stanza -> !queue.isAheadInLog(stanza));
+        }
+    }
+
+    /** Adds a stanza to the replica, or sends it if the previous owner queued it during the handover. */
+    void replicateAppend(NodeId from, QueuedStanza stanza) {
+        OutboundQueue queue = replica;
+        if (sender != null) {
+            sender.append(stanza);
+        } else if (queue != null && from.equals(replicaSource)) {
+            queue.record(stanza);
+            queue.append(stanza);
+            if (stanza.isFromLog()) {
+                fromLog.removeWhile(each -> !queue.isAheadInLog(each));
+            }
+        }
+    }
+
+    private void dropReplica() {
+        if (replica != null) {
+            replica.clear();
+            replica = null;
+        }
+    }
+
+    // Lifetime.
+
+    void keepAlive() {
+        keptAliveUntilNanos = services.federation.nanos() + KEEP_ALIVE.toNanos();
+    }
+
+    private boolean isKeptAlive() {
+        return keptAliveUntilNanos - services.federation.nanos() > 0;
+    }
+
+    /** Makes a bidirectional stream that the peer has opened available for outbound stanzas. */
+    void offer(ServerSession stream) {
+        reverseStream = stream;
+        if (sender != null) {
+            sender.connect();
+        } else if (stream.resumptionId() == null) {
+            advance();
+        }
+    }
+
+    private @Nullable ServerSession reverseStream() {
+        if (reverseStream != null && !reverseStream.isOpen()) {
+            reverseStream = null;
+        }
+        return reverseStream;
+    }
+
+    /**
+     * Applies the timeouts. Called about once a second while the node is serving.
+     *
+     * @param up the nodes that this node can reach
+     * @param crowded whether the number of links is close to its limit
+     * @return false if this node has no further part in the link
+     */
+    boolean tick(long now, Set<NodeId> up, boolean crowded) {
+        long timeout = services.queueTimeoutNanos();
+        StanzaError error = StanzaError.of(
+                StanzaError.Condition.REMOTE_SERVER_TIMEOUT, "no node could take over the link to " + pair.remote());
+        for (StanzaBuffer buffer : List.of(returned, waiting)) {
+            buffer.removeWhile(stanza -> now - stanza.queuedNanos() > timeout)
+                    .forEach(stanza -> services.bounce(stanza, error));
+        }
+        fromLog.removeWhile(stanza -> now - stanza.queuedNanos() > timeout);
+        if (replica != null && now - replicaNanos > REPLICA_TIMEOUT.toNanos() && !ownerLost) {
+            dropReplica();
+        }
+        if (sender != null && owner != null) {
+            sender.tick(now);
+            if (!committing && isIdle(sender, now, crowded)) {
+                commit(services.owners.release(pair, owner));
+            }
+        } else if (owner != null && ownerLost && !committing && now - ownerLostNanos > STANDBY_PRIORITY.toNanos()) {
+            if (hasOwnersReplica()) {
+                claim();
+            } else if (now - ownerLostNanos > IDLE_TIMEOUT.toNanos()) {
+                commit(services.owners.release(pair, owner));
+            }
+        } else if (owner != null && !up.contains(owner.node())) {
+            markOwnerLost();
+        }
+        advance();
+        return owner != null
+                || replica != null
+                || committing
+                || holds > 0
+                || (isWanted() && services.federation.connections().allows(pair.remote()))
+                || !returned.isEmpty()
+                || !waiting.isEmpty()
+                || !fromLog.isEmpty();
+    }
+
+    private boolean isIdle(LinkSender current, long now, boolean crowded) {
+        if (!current.queue().stanzas().isEmpty()) {
+            return false;
+        }
+        Duration timeout = crowded || !current.isConnected() ? SHORT_IDLE_TIMEOUT : IDLE_TIMEOUT;
+        return !services.federation.connections().allows(pair.remote())
+                || (current.queue().presences().isEmpty()
+                        && !isKeptAlive()
+                        && reverseStream() == null
+                        && now - usedNanos > timeout.toNanos());
+    }
+
+    /** Returns the owner's side of the link if this node is the owner. */
+    @Nullable
+    LinkSender sender() {
+        return sender;
+    }
+
+    /** Returns whether the address has caused this link and the link has not been connected yet. */
+    boolean isPendingFor(Jid address) {
+        return address.equals(creator) && (owner == null || (sender != null && !sender.hasConnected()));
+    }
+
+    DomainPair pair() {
+        return pair;
+    }
+}

@@ -1,0 +1,65 @@
+package org.trestle.xmpp.federation.link;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.route.bus.FrameType;
+import org.trestle.xmpp.stanza.StanzaCodec;
+
+/** The kinds of federation frames on the node bus. The second byte of a frame is the code of its kind. */
+enum LinkFrame {
+    /** To the owner: a stanza to send. */
+    FORWARD(1),
+    /** To the standby: starts a replica with the state of a queue. */
+    RESET(2),
+    /** To the standby: a local session and the remote addresses that have its presence. */
+    PRESENCE(3),
+    /** To the standby: a stanza that was queued. */
+    APPEND(4),
+    /** To the standby: the number of stanzas that have left the queue. It also keeps the replica from expiring. */
+    TRIM(5),
+    /** To the standby: the resumption ID of a new stream. */
+    STREAM(6),
+    /** To a former standby: deletes the replica. */
+    DROP(7),
+    /** To the standby: asks it to take the link over. */
+    HAND_OVER(8),
+    /** To the standby: the handled count of a resumable inbound stream. */
+    COUNT(9);
+
+    private static final LinkFrame[] ALL = values();
+
+    private final int code;
+
+    LinkFrame(int code) {
+        this.code = code;
+    }
+
+    /** Starts a frame that contains a stanza, whose addresses identify the link. */
+    ByteBuf with(QueuedStanza stanza) {
+        ByteBuf out = ByteBufAllocator.DEFAULT.buffer(stanza.stanza().payload().length + 192);
+        stanza.write(out.writeByte(FrameType.FEDERATION).writeByte(code));
+        return out;
+    }
+
+    /** Starts a frame about a link or a stream. */
+    ByteBuf about(String key) {
+        ByteBuf out = ByteBufAllocator.DEFAULT
+                .buffer(128)
+                .writeByte(FrameType.FEDERATION)
+                .writeByte(code);
+        StanzaCodec.text(out, key);
+        return out;
+    }
+
+    /** Consumes the first two bytes of a frame, and returns its kind, or null for a kind of a later release. */
+    static @Nullable LinkFrame read(ByteBuf in) {
+        int found = in.skipBytes(1).readByte();
+        for (LinkFrame kind : ALL) {
+            if (kind.code == found) {
+                return kind;
+            }
+        }
+        return null;
+    }
+}

@@ -1,0 +1,65 @@
+package org.trestle.xmpp.federation.link;
+
+import java.util.Objects;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.ByteFormat;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.Tables;
+import org.trestle.xmpp.federation.policy.DomainPair;
+
+/** The replicated table that assigns each outbound link to a node. Thread-safe. */
+final class LinkOwnerStore {
+    private static final String TABLE = "federation-links";
+    private static final ByteFormat FORMAT = new ByteFormat(1);
+
+    /**
+     * The owner of a link.
+     *
+     * @param hasReplica whether the owner has continued from a replica of its predecessor's queue
+     * @param version the version of the row
+     */
+    record Owner(NodeId node, boolean hasReplica, long version) {}
+
+    private final Tables tables;
+
+    LinkOwnerStore(Tables tables) {
+        this.tables = tables;
+    }
+
+    /** Reports all owners now, and each change on the thread that applies the log. A released link has no owner. */
+    Subscription follow(BiConsumer<DomainPair, @Nullable Owner> listener) {
+        Subscription subscription = tables.watch(
+                TABLE,
+                (before, after) -> listener.accept(
+                        DomainPair.ofKey(Objects.requireNonNull(after == null ? before : after)
+                                .key()),
+                        after == null ? null : decode(after)));
+        tables.rows(TABLE).forEach(row -> listener.accept(DomainPair.ofKey(row.key()), decode(row)));
+        return subscription;
+    }
+
+    private static Owner decode(Row row) {
+        return FORMAT.read(row.value(), in -> new Owner(new NodeId(in.readUTF()), in.readBoolean(), row.version()));
+    }
+
+    /** Makes a node the owner, unless the link's owner is no longer {@code previous}. */
+    CompletionStage<Tables.Outcome> claim(DomainPair pair, @Nullable Owner previous, NodeId node, boolean hasReplica) {
+        byte[] value = FORMAT.write(out -> {
+            out.writeUTF(node.value());
+            out.writeBoolean(hasReplica);
+        });
+        return tables.commit(Change.of()
+                .put(TABLE, pair.key(), value, previous == null ? Change.ABSENT : previous.version())
+                .build());
+    }
+
+    CompletionStage<Tables.Outcome> release(DomainPair pair, Owner owner) {
+        return tables.commit(
+                Change.of().delete(TABLE, pair.key(), owner.version()).build());
+    }
+}

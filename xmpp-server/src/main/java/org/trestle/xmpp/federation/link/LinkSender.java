@@ -1,0 +1,438 @@
+package org.trestle.xmpp.federation.link;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.federation.connect.ConnectionStep;
+import org.trestle.xmpp.federation.connect.EstablishedStream;
+import org.trestle.xmpp.federation.connect.OutboundConnector;
+import org.trestle.xmpp.federation.policy.DomainPair;
+import org.trestle.xmpp.federation.session.FederationMeters.Event;
+import org.trestle.xmpp.federation.session.ServerSession;
+import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.stanza.Presence;
+import org.trestle.xmpp.stanza.StanzaError;
+import org.trestle.xmpp.stream.StreamError;
+
+/** The owner's side of a link: it connects, retries, and bounces what cannot be delivered. Confined to the event loop. */
+final class LinkSender {
+    private static final Logger LOG = LoggerFactory.getLogger(LinkSender.class);
+    private static final Duration FIRST_RETRY_DELAY = Duration.ofMillis(100);
+    private static final Duration MAX_RETRY_DELAY = Duration.ofSeconds(5);
+    private static final Duration STALL_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration FINAL_ACK_TIMEOUT = Duration.ofSeconds(1);
+
+    /** A stream that ends sooner than this counts as a failed attempt, so that a peer cannot cause a tight loop. */
+    private static final Duration MIN_STREAM_LIFETIME = Duration.ofSeconds(1);
+
+    private final LinkServices services;
+    private final DomainPair pair;
+    private final OutboundQueue queue;
+    private final QueueReplicator replicator;
+    private final BooleanSupplier keptAlive;
+    private final Supplier<@Nullable ServerSession> reverseStream;
+    private @Nullable ServerSession session;
+    private @Nullable StreamWriter writer;
+    private @Nullable ConnectionStep failure;
+    private long failingSinceNanos;
+    private long connectedNanos;
+    private Duration retryDelay = FIRST_RETRY_DELAY;
+    private Timers.@Nullable Timer retry;
+    private boolean connecting;
+    private boolean hasConnected;
+    private boolean stopped;
+    private boolean handingOver;
+    private boolean handedOver;
+
+    /**
+     * @param keptAlive whether the link must be connected even while its queue is empty
+     * @param reverseStream supplies a bidirectional stream that the peer has opened to this node
+     */
+    LinkSender(
+            LinkServices services,
+            DomainPair pair,
+            OutboundQueue queue,
+            BooleanSupplier keptAlive,
+            Supplier<@Nullable ServerSession> reverseStream) {
+        this.services = services;
+        this.pair = pair;
+        this.queue = queue;
+        this.keptAlive = keptAlive;
+        this.reverseStream = reverseStream;
+        this.replicator = new QueueReplicator(services, pair, queue);
+        replicator.resynchronize();
+    }
+
+    void append(QueuedStanza stanza) {
+        if (!queue.record(stanza)) {
+            services.federation.meters().count(Event.DUPLICATE_DROPPED);
+        } else if (failure != null && !failure.kind().isTemporary() && retry != null) {
+            services.bounce(stanza, error(failure));
+        } else if (!isEndOfPresence(stanza)
+                && !services.admits(stanza, queue.stanzas().bytes())) {
+            services.bounce(stanza, LinkServices.QUEUE_FULL);
+        } else {
+            replicator.append(stanza);
+            if (writer != null) {
+                writer.add(stanza);
+            } else {
+                connect();
+            }
+        }
+    }
+
+    /** Such presence is always queued, because it replaces the entry that tracks its recipient. */
+    private boolean isEndOfPresence(QueuedStanza stanza) {
+        return stanza.stanza() instanceof Presence presence
+                && presence.type() == Presence.Type.UNAVAILABLE
+                && presence.content().isEmpty()
+                && presence.from() instanceof FullJid from
+                && queue.presences().contains(from, presence.to());
+    }
+
+    /** Sends unavailable presence on behalf of a session that has ended. */
+    void sessionEnded(FullJid session) {
+        queue.presences()
+                .recipientsOf(session)
+                .forEach(to -> append(services.numbered(Presence.of(Presence.Type.UNAVAILABLE, session, to))));
+    }
+
+    /** Finds the sessions that ended while another node owned the link, or before their presence arrived here. */
+    void checkSessions() {
+        for (FullJid sender : queue.presences().senders()) {
+            if (services.cluster.directory().binding(sender.bareJid().toString(), sender.resource()) == null) {
+                sessionEnded(sender);
+            }
+        }
+    }
+
+    /** Starts an attempt to connect, if the link needs a stream and is not waiting to retry. */
+    void connect() {
+        if (session != null
+                || stopped
+                || handingOver
+                || !services.cluster.serving()
+                || !services.federation.connections().allows(pair.remote())) {
+            return;
+        }
+        // The peer resumes its own streams without regard to this queue, so a resumable one is only the last resort.
+        ServerSession reverse = reverseStream.get();
+        if (reverse != null && (reverse.resumptionId() == null || failure != null)) {
+            session = reverse;
+            reverse.listen(new SessionListener(reverse));
+            startWriting(reverse, false);
+        } else if (!connecting && retry == null && (!queue.stanzas().isEmpty() || keptAlive.getAsBoolean())) {
+            connecting = true;
+            OutboundConnector.connect(services.federation.connections(), pair, new ConnectListener(), false);
+        }
+    }
+
+    private final class ConnectListener implements OutboundConnector.Listener {
+        @Override
+        public void established(EstablishedStream stream) {
+            connecting = false;
+            if (session != null
+                    || stopped
+                    || handingOver
+                    || !services.federation.connections().allows(pair.remote())) {
+                stream.connection().close(null, "the connection is no longer needed");
+                return;
+            }
+            services.federation.meters().count(Event.CONNECTED);
+            ServerSession opened = new ServerSession(services.federation, stream);
+            session = opened;
+            opened.initiate(new SessionListener(opened), queue.resumptionId());
+        }
+
+        @Override
+        public void failed(ConnectionStep step) {
+            connecting = false;
+            services.federation.meters().count(Event.CONNECT_FAILED);
+            if (session == null && !stopped) {
+                handleFailure(step);
+            }
+        }
+    }
+
+    private final class SessionListener implements ServerSession.Listener {
+        private final ServerSession own;
+
+        SessionListener(ServerSession own) {
+            this.own = own;
+        }
+
+        private boolean isCurrent() {
+            return own.equals(session);
+        }
+
+        @Override
+        public boolean previousCount(int count) {
+            int delivered = count - queue.handled();
+            if (!isCurrent()) {
+                return false;
+            }
+            if (delivered < 0 || delivered > queue.stanzas().size()) {
+                replicator.startStream(null);
+                return false;
+            }
+            replicator.trim(delivered);
+            return true;
+        }
+
+        @Override
+        public void ready(boolean resumed) {
+            if (isCurrent()) {
+                startWriting(own, resumed);
+            }
+        }
+
+        @Override
+        public void acknowledged(int stanzas) {
+            if (isCurrent() && writer != null) {
+                writer.acknowledged(stanzas);
+                if (handingOver && writer.unacknowledged() == 0) {
+                    finishHandover();
+                }
+            }
+        }
+
+        @Override
+        public void writable() {
+            if (isCurrent() && writer != null) {
+                writer.write();
+            }
+        }
+
+        @Override
+        public void closed(String reason, boolean rejected) {
+            if (isCurrent()) {
+                handleClosed(reason, rejected);
+            }
+        }
+    }
+
+    private void startWriting(ServerSession ready, boolean resumed) {
+        if (!resumed) {
+            replicator.startStream(ready.stream().initiated() ? ready.resumptionId() : null);
+        }
+        if (failure != null || !hasConnected) {
+            LOG.info("federation link from {} to {} is up", pair.local(), pair.remote());
+        }
+        failure = null;
+        hasConnected = true;
+        connectedNanos = services.federation.nanos();
+        services.unreachable.remove(pair);
+        writer = new StreamWriter(services, ready, queue, replicator);
+        if (handingOver) {
+            writer.stop();
+        }
+        writer.write();
+    }
+
+    private void handleClosed(String reason, boolean rejected) {
+        boolean wasStable =
+                writer != null && services.federation.nanos() - connectedNanos > MIN_STREAM_LIFETIME.toNanos();
+        int inDoubt = writer == null ? 0 : writer.unacknowledged();
+        detach();
+        if (rejected && inDoubt > 0) {
+            // Sending the same stanzas again would end the next stream too.
+            bounceOldest(
+                    inDoubt,
+                    StanzaError.of(
+                            StanzaError.Condition.REMOTE_SERVER_TIMEOUT,
+                            "the server of " + pair.remote()
+                                    + " ended the stream with an error; this stanza may not have been delivered"));
+        }
+        if (wasStable) {
+            retryDelay = FIRST_RETRY_DELAY;
+            services.federation.execute(this::connect);
+        } else {
+            handleFailure(ConnectionStep.failed(ConnectionStep.Kind.STREAM, reason));
+        }
+    }
+
+    private @Nullable ServerSession detach() {
+        ServerSession last = session;
+        if (writer != null) {
+            writer.stop();
+        }
+        session = null;
+        writer = null;
+        return last;
+    }
+
+    private void handleFailure(ConnectionStep step) {
+        if (failure == null) {
+            failingSinceNanos = services.federation.nanos();
+            LOG.info("federation link from {} to {} is down: {}", pair.local(), pair.remote(), step.description());
+        }
+        failure = step;
+        cancelRetry();
+        retry = services.federation.after(step.kind().isTemporary() ? retryDelay : MAX_RETRY_DELAY, () -> {
+            retry = null;
+            connect();
+        });
+        Duration doubled = retryDelay.multipliedBy(2);
+        retryDelay = doubled.compareTo(MAX_RETRY_DELAY) < 0 ? doubled : MAX_RETRY_DELAY;
+        connect();
+        if (session == null && !step.kind().isTemporary()) {
+            bounceOldest(queue.stanzas().size(), error(step));
+        }
+    }
+
+    private StanzaError error(ConnectionStep step) {
+        return StanzaError.of(
+                step.kind().isTemporary()
+                        ? StanzaError.Condition.REMOTE_SERVER_TIMEOUT
+                        : StanzaError.Condition.REMOTE_SERVER_NOT_FOUND,
+                "cannot deliver to " + pair.remote() + ": " + step.kind().summary());
+    }
+
+    private void bounceOldest(int count, StanzaError error) {
+        if (count > 0) {
+            queue.stanzas().all().stream().limit(count).forEach(stanza -> services.bounce(stanza, error));
+            replicator.trim(count);
+            replicator.startStream(null);
+        }
+        if (!hasConnected && queue.stanzas().isEmpty() && !queue.presences().isEmpty()) {
+            queue.presences().clear();
+            replicator.resynchronize();
+        }
+    }
+
+    private void cancelRetry() {
+        if (retry != null) {
+            retry.cancel();
+            retry = null;
+        }
+    }
+
+    /** Retries at once, because the settings have changed. Bounces everything if they no longer allow the domain. */
+    void policyChanged() {
+        cancelRetry();
+        retryDelay = FIRST_RETRY_DELAY;
+        if (!services.federation.connections().allows(pair.remote())) {
+            ServerSession last = detach();
+            if (last != null) {
+                last.close(StreamError.of(
+                        StreamError.Condition.POLICY_VIOLATION,
+                        "this server has stopped federating with " + pair.remote()));
+            }
+            hasConnected = false;
+            bounceOldest(
+                    queue.stanzas().size(),
+                    StanzaError.of(
+                            StanzaError.Condition.REMOTE_SERVER_NOT_FOUND,
+                            "this server does not reach " + pair.remote()));
+        }
+        connect();
+    }
+
+    void standbyChanged() {
+        replicator.resynchronize();
+    }
+
+    /** Applies the timeouts. Called about once a second while the node is serving. */
+    void tick(long now) {
+        replicator.tick();
+        long timeout = services.queueTimeoutNanos();
+        if (session != null && writer != null) {
+            if (writer.stalledNanos(now) > Math.min(timeout, STALL_TIMEOUT.toNanos())) {
+                session.abort("the peer has stopped accepting stanzas");
+            } else {
+                writer.write();
+                return;
+            }
+        }
+        if (session == null) {
+            int expired = (int) queue.stanzas().all().stream()
+                    .takeWhile(stanza -> now - stanza.queuedNanos() > timeout)
+                    .count();
+            bounceOldest(
+                    expired, error(failure == null ? ConnectionStep.failed(ConnectionStep.Kind.TCP, "") : failure));
+            if (failure != null && now - failingSinceNanos > timeout && keptAlive.getAsBoolean()) {
+                services.unreachable.add(pair);
+            }
+            connect();
+        }
+    }
+
+    /** Passes the link to the standby after the peer has acknowledged what it was sent. Returns false if there is no replica. */
+    boolean handOver() {
+        if (!replicator.hasReplica()) {
+            handingOver = false;
+            handedOver = false;
+            return false;
+        }
+        if (handedOver) {
+            replicator.handOver();
+        } else if (!handingOver) {
+            handingOver = true;
+            if (writer != null) {
+                writer.stop();
+            }
+            if (writer == null || writer.unacknowledged() == 0) {
+                finishHandover();
+            } else {
+                services.federation.after(FINAL_ACK_TIMEOUT, this::finishHandover);
+            }
+        }
+        return true;
+    }
+
+    private void finishHandover() {
+        if (!handedOver && !stopped) {
+            handedOver = true;
+            closeStream("another node takes the link over");
+            replicator.handOver();
+        }
+    }
+
+    /** Continues to send, because the link no longer has to move. */
+    void cancelHandover() {
+        if (handedOver) {
+            handingOver = false;
+            handedOver = false;
+        }
+    }
+
+    private void closeStream(String reason) {
+        ServerSession last = detach();
+        if (last != null && last.resumptionId() != null && last.stream().initiated() && handedOver) {
+            last.abort(reason);
+        } else if (last != null) {
+            last.closeGracefully(null, reason);
+        }
+    }
+
+    /** Closes the stream because this node no longer owns the link, and returns the stanzas that were not acknowledged. */
+    List<QueuedStanza> stop() {
+        stopped = true;
+        cancelRetry();
+        closeStream("the link is no longer needed on this node");
+        services.unreachable.remove(pair);
+        return queue.clear();
+    }
+
+    OutboundQueue queue() {
+        return queue;
+    }
+
+    boolean isConnected() {
+        return writer != null;
+    }
+
+    boolean hasConnected() {
+        return hasConnected;
+    }
+
+    @Nullable
+    ConnectionStep failure() {
+        return failure;
+    }
+}

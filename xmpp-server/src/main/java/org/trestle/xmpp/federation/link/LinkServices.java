@@ -1,0 +1,106 @@
+package org.trestle.xmpp.federation.link;
+
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.xmpp.endpoint.StanzaRouter;
+import org.trestle.xmpp.federation.policy.DomainPair;
+import org.trestle.xmpp.federation.policy.FederationLimit;
+import org.trestle.xmpp.federation.session.FederationMeters.Event;
+import org.trestle.xmpp.federation.session.FederationServices;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.stanza.Presence;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaError;
+import org.trestle.xmpp.stream.StreamXml;
+
+/** The dependencies that the outbound links of a node share. Confined to the event loop, except for the accessors. */
+final class LinkServices {
+    static final StanzaError QUEUE_FULL = StanzaError.of(
+            StanzaError.Condition.RESOURCE_CONSTRAINT,
+            "too much is queued for the recipient's server; try again later");
+
+    final FederationServices federation;
+    final Cluster cluster;
+    final LinkOwnerStore owners;
+    final StandbyChannel standby;
+    final Budget budget;
+    final TaskMonitor claims;
+
+    /** The links of this node whose peers are considered gone. Thread-safe. */
+    final Set<DomainPair> unreachable = ConcurrentHashMap.newKeySet();
+
+    private final String sequenceId = "node-" + StreamXml.newId().substring(0, 12);
+    private int sequenceNumber;
+
+    LinkServices(
+            FederationServices federation, Cluster cluster, StandbyChannel standby, Budget budget, TaskMonitor claims) {
+        this.federation = federation;
+        this.cluster = cluster;
+        this.owners = new LinkOwnerStore(cluster.tables());
+        this.standby = standby;
+        this.budget = budget;
+        this.claims = claims;
+    }
+
+    /** Gives a stanza the next number of this node's own sequence. */
+    QueuedStanza numbered(Stanza stanza) {
+        return new QueuedStanza(stanza, sequenceId, ++sequenceNumber, 0, federation.nanos());
+    }
+
+    long maxQueueBytes() {
+        return (long) federation.policy().limit(FederationLimit.QUEUE_KIB) << 10;
+    }
+
+    long queueTimeoutNanos() {
+        return TimeUnit.SECONDS.toNanos(federation.policy().limit(FederationLimit.QUEUE_SECONDS));
+    }
+
+    /**
+     * Returns whether a buffer with {@code queued} bytes has room for the stanza. A short queue may use the part of the
+     * budget that long ones may not, so that slow peers do not affect the others.
+     */
+    boolean admits(QueuedStanza stanza, long queued) {
+        long limit = maxQueueBytes();
+        boolean fits = (queued == 0 || queued + stanza.bytes() <= limit)
+                && budget.admits(stanza.bytes(), queued < limit / 64 ? Priority.RESERVED : Priority.ANONYMOUS);
+        if (!fits) {
+            budget.recordRefusal();
+        }
+        return fits;
+    }
+
+    /**
+     * Returns a stanza to its sender. Broadcast presence and the stanzas of rooms are dropped instead, because no user waits
+     * for their outcome.
+     */
+    void bounce(QueuedStanza queued, StanzaError error) {
+        Stanza stanza = queued.stanza();
+        federation.meters().count(Event.STANZA_BOUNCED);
+        boolean silent = queued.isFromLog()
+                || (stanza instanceof Presence presence
+                        && presence.type() != Presence.Type.SUBSCRIBE
+                        && (presence.type() != Presence.Type.AVAILABLE || !(presence.to() instanceof FullJid)));
+        Stanza reply = silent ? null : error.error(stanza);
+        if (reply != null) {
+            federation.execute(() -> route(reply));
+        }
+    }
+
+    /** Routes an error. That to a subscription request goes to each session, because presence errors to an account are dropped. */
+    private void route(Stanza error) {
+        StanzaRouter router = federation.endpoints().router();
+        if (error instanceof Presence && error.to() instanceof BareJid account) {
+            cluster.directory()
+                    .bindings(account.toString())
+                    .forEach(each -> router.route(error.withTo(account.withResource(each.resource())), null));
+        } else {
+            router.route(error, null);
+        }
+    }
+}

@@ -1,0 +1,17 @@
+package org.trestle.xmpp.federation.link;
+
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.federation.connect.ConnectionStep;
+import org.trestle.xmpp.federation.policy.DomainPair;
+
+/**
+ * The state of an outbound link on its owner.
+ *
+ * @param failure the step at which the last attempt to connect has failed, or null
+ */
+public record LinkStatus(
+        DomainPair pair,
+        boolean connected,
+        int queuedStanzas,
+        long queuedBytes,
+        @Nullable ConnectionStep failure) {}

@@ -1,0 +1,362 @@
+package org.trestle.xmpp.federation.link;
+
+import io.micrometer.core.instrument.Counter;
+import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.Directory;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.NodeMemory;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.Resource;
+import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.xmpp.endpoint.RemoteDomains;
+import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
+import org.trestle.xmpp.federation.policy.DomainPair;
+import org.trestle.xmpp.federation.policy.FederationLimit;
+import org.trestle.xmpp.federation.policy.FederationPolicy;
+import org.trestle.xmpp.federation.session.FederationServices;
+import org.trestle.xmpp.federation.session.ServerSession;
+import org.trestle.xmpp.federation.stream.ServerXml;
+import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaCodec;
+import org.trestle.xmpp.stanza.StanzaError;
+
+/**
+ * The outbound links as this node sees them. The methods of {@link RemoteDomains} are thread-safe, and everything else is
+ * confined to the event loop of federation.
+ */
+public final class OutboundLinks implements RemoteDomains {
+    private static final Logger LOG = LoggerFactory.getLogger(OutboundLinks.class);
+    private static final int HEAP_PERCENT = 5;
+
+    /** One account may cause this many links that have not connected yet, so that it cannot use up the limit of links. */
+    private static final int MAX_PENDING_LINKS_PER_ACCOUNT = 100;
+
+    private static final int SESSION_CHECK_TICKS = 10;
+
+    /** The room that the tags and addresses of a stanza may need beyond its payload, its ID and its language. */
+    private static final int MAX_ADDRESS_BYTES = 8 * 1024;
+
+    private static final StanzaError TOO_LARGE = StanzaError.of(
+            StanzaError.Condition.POLICY_VIOLATION,
+            "other servers accept stanzas of at most " + ServerXml.MAX_STANZA_BYTES + " bytes");
+    private static final StanzaError ANONYMOUS =
+            StanzaError.of(StanzaError.Condition.NOT_ALLOWED, "anonymous users and guests cannot reach other servers");
+    private static final StanzaError TOO_MANY_LINKS = StanzaError.of(
+            StanzaError.Condition.RESOURCE_CONSTRAINT,
+            "this server has too many links to other servers; try again later");
+
+    private final LinkServices services;
+    private final FederationServices federation;
+    private final Map<DomainPair, DomainLink> links = new HashMap<>();
+    private final List<Subscription> subscriptions = new ArrayList<>();
+    private final Counter refusedLinks;
+    private volatile int size;
+    private boolean closed;
+    private int ticks;
+
+    public OutboundLinks(
+            FederationServices federation, Cluster cluster, StandbyChannel standby, MeterRegistry registry) {
+        this.federation = federation;
+        this.services = new LinkServices(
+                federation,
+                cluster,
+                standby,
+                new Budget(Resource.FEDERATION_QUEUES, NodeMemory.heapPercent(HEAP_PERCENT), registry),
+                new TaskMonitor("federation-links", registry));
+        this.refusedLinks = Budget.observe(Resource.FEDERATION_LINKS, () -> size, this::maxLinks, registry);
+    }
+
+    private int maxLinks() {
+        return federation.policy().limit(FederationLimit.LINKS);
+    }
+
+    /** Starts to follow the cluster. May be called on any thread. */
+    public void start() {
+        Cluster cluster = services.cluster;
+        subscriptions.add(cluster.standbys()
+                .onStandbyChange(standby -> execute(() -> services.standby.change(
+                        standby == null ? null : standby.node(), () -> forEachSender(LinkSender::standbyChanged)))));
+        subscriptions.add(
+                services.owners.follow((pair, owner) -> execute(() -> link(pair).ownerChanged(owner))));
+        subscriptions.add(cluster.directory().listen(new Directory.Listener() {
+            @Override
+            public void nodeLost(NodeId node) {
+                execute(() -> List.copyOf(links.values()).forEach(link -> link.nodeLost(node)));
+            }
+
+            @Override
+            public void unbound(Binding binding, Directory.Cause cause) {
+                if (size > 0 && Jid.parse(binding.account() + '/' + binding.resource()) instanceof FullJid session) {
+                    execute(() -> forEachSender(sender -> sender.sessionEnded(session)));
+                }
+            }
+        }));
+    }
+
+    private void execute(Runnable task) {
+        federation.execute(() -> {
+            if (!closed) {
+                task.run();
+            }
+        });
+    }
+
+    private void forEachSender(Consumer<LinkSender> task) {
+        for (DomainLink link : links.values()) {
+            LinkSender sender = link.sender();
+            if (sender != null) {
+                task.accept(sender);
+            }
+        }
+    }
+
+    private DomainLink link(DomainPair pair) {
+        DomainLink link = links.get(pair);
+        return link == null ? add(pair, null) : link;
+    }
+
+    private DomainLink add(DomainPair pair, @Nullable Jid creator) {
+        DomainLink link = new DomainLink(services, pair, creator);
+        links.put(pair, link);
+        size = links.size();
+        return link;
+    }
+
+    /** Returns the link of a pair, or null if it does not exist and the limits admit no further one. */
+    private @Nullable DomainLink admit(DomainPair pair, @Nullable Jid sender) {
+        DomainLink link = links.get(pair);
+        if (link != null) {
+            return link;
+        }
+        Jid creator = sender == null ? null : sender.bare();
+        if (links.size() >= maxLinks()
+                || (creator != null
+                        && links.values().stream()
+                                        .filter(each -> each.isPendingFor(creator))
+                                        .count()
+                                >= MAX_PENDING_LINKS_PER_ACCOUNT)) {
+            refusedLinks.increment();
+            return null;
+        }
+        return add(pair, creator);
+    }
+
+    private boolean isAllowed(DomainPair pair) {
+        return federation.policy().allows(pair.remote())
+                && federation.connections().isFederated().test(pair.local());
+    }
+
+    @Override
+    public @Nullable StanzaError send(Stanza stanza, @Nullable StanzaSource source, StanzaOrigin origin) {
+        Jid from = stanza.from();
+        DomainPair pair = from == null ? null : DomainPair.ofOutbound(stanza);
+        if (from == null || pair == null || !isAllowed(pair)) {
+            return RemoteDomains.notReachable(stanza);
+        }
+        boolean isSendersOwn =
+                source instanceof ClientSession session && session.address().equals(from);
+        if (source instanceof ClientSession session
+                && session.priority() == Priority.ANONYMOUS
+                && federation.isAccountDomain().test(pair.local())) {
+            return ANONYMOUS;
+        }
+        if (isTooLarge(stanza)) {
+            return TOO_LARGE;
+        }
+        int bytes = stanza.footprint();
+        if (!services.budget.tryAcquire(bytes, Priority.RESERVED)) {
+            return LinkServices.QUEUE_FULL;
+        }
+        // A client resends its stanzas after a failover with the same numbers. Stanzas that a feature derives from them
+        // would share one number, so they are numbered here.
+        String sequenceId = origin.sequenceId();
+        int number = isSendersOwn ? origin.sequenceNumber() : 0;
+        federation.execute(() -> {
+            services.budget.release(bytes);
+            QueuedStanza queued = number == 0
+                    ? services.numbered(stanza)
+                    : new QueuedStanza(stanza, sequenceId, number, 0, federation.nanos());
+            DomainLink link = closed ? null : admit(pair, from);
+            if (link == null) {
+                services.bounce(queued, closed ? RemoteDomains.notReachable(stanza) : TOO_MANY_LINKS);
+            } else {
+                link.submit(queued, source);
+            }
+        });
+        return null;
+    }
+
+    private static boolean isTooLarge(Stanza stanza) {
+        // A character of an attribute can grow sixfold when it is escaped.
+        return stanza.payload().length + 6 * (length(stanza.id()) + length(stanza.lang())) + MAX_ADDRESS_BYTES
+                > ServerXml.MAX_STANZA_BYTES;
+    }
+
+    private static int length(@Nullable String text) {
+        return text == null ? 0 : text.length();
+    }
+
+    @Override
+    public void sendFromLog(Stanza stanza, long logIndex) {
+        DomainPair pair = DomainPair.ofOutbound(stanza);
+        if (isAllowed(pair) && !isTooLarge(stanza)) {
+            // The limit of links does not apply, because the limit of remote occupants bounds these.
+            execute(() -> link(pair).derivedFromLog(stanza, logIndex));
+        }
+    }
+
+    @Override
+    public boolean checkReachable(String local, String remote) {
+        DomainPair pair = new DomainPair(local, remote);
+        if (!isAllowed(pair)) {
+            return false;
+        }
+        execute(() -> link(pair).keepAlive());
+        return !services.unreachable.contains(pair);
+    }
+
+    @Override
+    public boolean admitsOccupant(int ofDomain, int total) {
+        FederationPolicy policy = federation.policy();
+        return ofDomain < policy.limit(FederationLimit.OCCUPANTS)
+                && total < policy.limit(FederationLimit.TOTAL_OCCUPANTS);
+    }
+
+    @Override
+    public void receive(NodeId from, ByteBuf frame, boolean senderLost) {
+        LinkFrame kind = LinkFrame.read(frame);
+        if (kind == LinkFrame.FORWARD || kind == LinkFrame.APPEND) {
+            QueuedStanza stanza = QueuedStanza.read(frame, federation.nanos());
+            DomainPair pair = DomainPair.ofOutbound(stanza.stanza());
+            if (kind == LinkFrame.APPEND) {
+                execute(() -> link(pair).replicateAppend(from, stanza));
+            } else if (!senderLost) { // The clients of a lost node resend their stanzas.
+                execute(() -> link(pair).forwarded(stanza));
+            }
+        } else if (kind != null) {
+            String key = StanzaCodec.text(frame);
+            ByteBuf rest = Unpooled.wrappedBuffer(ByteBufUtil.getBytes(frame));
+            execute(() -> {
+                if (kind == LinkFrame.COUNT) {
+                    federation.counts().record(key, rest.readInt());
+                } else {
+                    link(DomainPair.ofKey(key)).replicate(from, kind, rest);
+                }
+            });
+        }
+    }
+
+    @Override
+    public void returned(ByteBuf frame) {
+        if (LinkFrame.read(frame) != LinkFrame.FORWARD) {
+            return; // A new standby gets the whole queue.
+        }
+        QueuedStanza stanza = QueuedStanza.read(frame, federation.nanos());
+        Runnable task = () -> link(DomainPair.ofOutbound(stanza.stanza())).returned(stanza);
+        if (federation.loop().inEventLoop() && !closed) {
+            task.run();
+        } else {
+            execute(task);
+        }
+    }
+
+    /** Makes a bidirectional stream that a peer has opened available to its link. */
+    public void offer(ServerSession stream) {
+        DomainLink link = closed ? null : admit(stream.stream().pair(), null);
+        if (link != null) {
+            link.offer(stream);
+        }
+    }
+
+    public void policyChanged() {
+        forEachSender(LinkSender::policyChanged);
+    }
+
+    /** Connects again and repairs the replicas, because the node has regained its quorum. */
+    public void servingAgain() {
+        services.standby.change(services.standby.node(), () -> forEachSender(LinkSender::standbyChanged));
+        forEachSender(LinkSender::connect);
+    }
+
+    /** Applies the timeouts, and moves the links away while the node is draining. Called about once a second. */
+    public void tick(boolean draining) {
+        if (links.isEmpty() || !services.cluster.serving()) {
+            return;
+        }
+        long now = federation.nanos();
+        Set<NodeId> up = services.cluster.status().peers().stream()
+                .filter(ClusterStatus.Peer::up)
+                .map(ClusterStatus.Peer::id)
+                .collect(Collectors.toSet());
+        boolean crowded = links.size() >= maxLinks() - maxLinks() / 10;
+        for (DomainLink link : List.copyOf(links.values())) {
+            if (!link.tick(now, up, crowded)) {
+                links.remove(link.pair());
+            }
+        }
+        size = links.size();
+        forEachSender(draining ? LinkSender::handOver : LinkSender::cancelHandover);
+        if (++ticks % SESSION_CHECK_TICKS == 0) {
+            forEachSender(LinkSender::checkSessions);
+        }
+    }
+
+    /** Starts to move this node's links to its standby. Returns false if no link is left that can move. */
+    public boolean handOver() {
+        return links.values().stream()
+                        .filter(link -> link.sender() != null && link.handOver())
+                        .count()
+                > 0;
+    }
+
+    /** Returns the links that this node owns. */
+    public List<LinkStatus> status() {
+        List<LinkStatus> all = new ArrayList<>();
+        for (DomainLink link : links.values()) {
+            LinkSender sender = link.sender();
+            if (sender != null) {
+                StanzaBuffer queued = sender.queue().stanzas();
+                all.add(new LinkStatus(
+                        link.pair(), sender.isConnected(), queued.size(), queued.bytes(), sender.failure()));
+            }
+        }
+        return all;
+    }
+
+    /** Releases the links that this node still owns, and stops following the cluster. */
+    public void close() {
+        int undelivered = status().stream().mapToInt(LinkStatus::queuedStanzas).sum();
+        if (undelivered > 0) {
+            LOG.warn(
+                    "stopping with {} unacknowledged stanzas for other servers, because no standby took them over",
+                    undelivered);
+        }
+        closed = true;
+        subscriptions.forEach(Subscription::close);
+        links.values().forEach(DomainLink::abandon);
+        links.clear();
+        size = 0;
+    }
+}

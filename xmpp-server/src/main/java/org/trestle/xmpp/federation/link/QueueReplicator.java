@@ -1,0 +1,113 @@
+package org.trestle.xmpp.federation.link;
+
+import io.netty.buffer.ByteBuf;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.xmpp.federation.policy.DomainPair;
+import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.StanzaCodec;
+
+/** Applies the owner's changes to an {@link OutboundQueue} and to its replica on the standby. Confined to the event loop. */
+final class QueueReplicator {
+    private static final int RECIPIENTS_PER_FRAME = 500;
+
+    private final LinkServices services;
+    private final String key;
+    private final OutboundQueue queue;
+
+    /** The node that has a complete replica, or null. */
+    private @Nullable NodeId replica;
+
+    QueueReplicator(LinkServices services, DomainPair pair, OutboundQueue queue) {
+        this.services = services;
+        this.key = pair.key();
+        this.queue = queue;
+    }
+
+    boolean hasReplica() {
+        return replica != null;
+    }
+
+    /** Sends the whole queue to the current standby, and deletes the replica on the previous one. */
+    void resynchronize() {
+        NodeId standby = services.standby.node();
+        if (replica != null && !replica.equals(standby)) {
+            services.cluster.bus().send(replica, LinkFrame.DROP.about(key));
+        }
+        replica = standby;
+        if (standby == null) {
+            return;
+        }
+        ByteBuf state = LinkFrame.RESET.about(key);
+        queue.writeState(state);
+        send(state);
+        queue.presences().senders().forEach(this::sendPresences);
+        for (QueuedStanza stanza : queue.stanzas().all()) {
+            if (hasReplica()) {
+                send(LinkFrame.APPEND.with(stanza));
+            }
+        }
+    }
+
+    private void sendPresences(FullJid sender) {
+        List<Jid> recipients = queue.presences().recipientsOf(sender);
+        for (int i = 0; i < recipients.size(); i += RECIPIENTS_PER_FRAME) {
+            ByteBuf frame = LinkFrame.PRESENCE.about(key);
+            StanzaCodec.text(frame, sender.toString());
+            recipients
+                    .subList(i, Math.min(recipients.size(), i + RECIPIENTS_PER_FRAME))
+                    .forEach(to -> StanzaCodec.text(frame, to.toString()));
+            send(frame);
+        }
+    }
+
+    private void send(ByteBuf frame) {
+        if (!hasReplica()) {
+            frame.release();
+        } else if (!services.standby.send(frame)) {
+            replica = null; // The replica is incomplete until the next tick sends it again.
+        }
+    }
+
+    void append(QueuedStanza stanza) {
+        queue.append(stanza);
+        if (hasReplica()) {
+            send(LinkFrame.APPEND.with(stanza));
+        }
+    }
+
+    void trim(int count) {
+        queue.trim(count);
+        if (hasReplica()) {
+            send(LinkFrame.TRIM.about(key).writeInt(count));
+        }
+    }
+
+    void startStream(@Nullable String resumptionId) {
+        queue.startStream(resumptionId);
+        ByteBuf frame = LinkFrame.STREAM.about(key);
+        StanzaCodec.text(frame, Objects.requireNonNullElse(resumptionId, ""));
+        send(frame);
+    }
+
+    /** Runs {@code task} when the standby has all changes so far. */
+    void whenReplicated(Runnable task) {
+        services.standby.send(LinkFrame.TRIM.about(key).writeInt(0), task);
+    }
+
+    void handOver() {
+        send(LinkFrame.HAND_OVER.about(key));
+    }
+
+    /** Repairs the replica or keeps it from expiring. Called about once a second. */
+    void tick() {
+        if (hasReplica()) {
+            trim(0);
+        } else {
+            resynchronize();
+        }
+    }
+}

@@ -1,0 +1,71 @@
+package org.trestle.xmpp.federation.link;
+
+import io.netty.buffer.ByteBuf;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.NodeBus;
+import org.trestle.cluster.api.NodeId;
+
+/** Sends federation frames to this node's standby. Confined to the event loop of federation. */
+public final class StandbyChannel {
+    private final NodeBus bus;
+
+    /** The tasks that wait for the current standby, oldest first. */
+    private final Set<Runnable> waiting = new LinkedHashSet<>();
+
+    private @Nullable NodeId standby;
+
+    public StandbyChannel(NodeBus bus) {
+        this.bus = bus;
+    }
+
+    @Nullable
+    NodeId node() {
+        return standby;
+    }
+
+    /** Switches to another standby. {@code resynchronize} runs before the tasks that waited for the previous one. */
+    void change(@Nullable NodeId next, Runnable resynchronize) {
+        List<Runnable> released = List.copyOf(waiting);
+        standby = next;
+        resynchronize.run();
+        released.forEach(Runnable::run);
+    }
+
+    /** Sends a frame. Returns false if there is no standby or the bus has refused the frame. */
+    boolean send(ByteBuf frame) {
+        if (standby == null) {
+            frame.release();
+            return false;
+        }
+        return bus.sendOrQueue(standby, frame) != NodeBus.SendResult.UNREACHABLE;
+    }
+
+    /** Sends a frame, and runs {@code task} when the standby has it and all earlier frames, or cannot get them. */
+    void send(ByteBuf frame, Runnable task) {
+        if (standby == null) {
+            frame.release();
+            task.run();
+            return;
+        }
+        Runnable once = new Runnable() {
+            @Override
+            public void run() {
+                if (waiting.remove(this)) {
+                    task.run();
+                }
+            }
+        };
+        waiting.add(once);
+        if (bus.sendUrgently(standby, frame, once) == NodeBus.SendResult.UNREACHABLE) {
+            once.run();
+        }
+    }
+
+    /** Replicates the handled count of an inbound stream; see {@link HandledCounts.Replication}. */
+    public void replicateCount(String key, int count, Runnable task) {
+        send(LinkFrame.COUNT.about(key).writeInt(count), task);
+    }
+}

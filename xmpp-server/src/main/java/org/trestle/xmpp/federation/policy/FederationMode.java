@@ -1,0 +1,28 @@
+package org.trestle.xmpp.federation.policy;
+
+import java.util.Arrays;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/** Selects the remote domains with which this server exchanges stanzas. */
+public enum FederationMode {
+    /** No port is open and no connection is made. */
+    OFF,
+    /** Only the domains that a rule allows. */
+    ALLOW_LIST,
+    /** Every domain that no rule denies. */
+    OPEN;
+
+    /** Returns the name in commands and in the stored setting. */
+    public String label() {
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    /** Returns the mode with this label, or null if there is none. */
+    public static @Nullable FederationMode of(String label) {
+        return Arrays.stream(values())
+                .filter(mode -> mode.label().equalsIgnoreCase(label))
+                .findFirst()
+                .orElse(null);
+    }
+}

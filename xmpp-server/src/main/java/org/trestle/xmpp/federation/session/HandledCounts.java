@@ -1,0 +1,125 @@
+package org.trestle.xmpp.federation.session;
+
+import io.netty.channel.EventLoop;
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Optional;
+import java.util.UUID;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterStatus;
+
+/**
+ * The numbers of handled stanzas of resumable streams (XEP-0198 5). A stream's count is replicated to the standby before
+ * the peer receives it, so that the peer can resume on any node, even after this one has failed. Confined to the event loop
+ * of federation.
+ */
+public final class HandledCounts {
+    private static final String SUBJECT = "federation-count";
+    private static final int MAX_STREAMS = 20_000;
+
+    /** A node that has just failed does not answer, and its standby has the count. */
+    private static final int QUERY_TIMEOUT_MILLIS = 500;
+
+    /** Sends a count to the standby. */
+    public interface Replication {
+        /** Runs {@code task} on the event loop when the standby has the count, or at once if there is no standby. */
+        void replicate(String key, int count, Runnable task);
+    }
+
+    private final Cluster cluster;
+    private final EventLoop loop;
+    private final Replication replication;
+    private final Map<String, ServerSession> live = new HashMap<>();
+    private final Map<String, Integer> counts = new LinkedHashMap<>(16, 0.75f, true) {
+        @Override
+        protected boolean removeEldestEntry(Map.Entry<String, Integer> eldest) {
+            return size() > MAX_STREAMS;
+        }
+    };
+
+    public HandledCounts(Cluster cluster, EventLoop loop, Replication replication) {
+        this.cluster = cluster;
+        this.loop = loop;
+        this.replication = replication;
+    }
+
+    /** Starts to answer the queries of other nodes. */
+    public void serve() {
+        cluster.rpc()
+                .register(
+                        SUBJECT,
+                        request -> CompletableFuture.supplyAsync(
+                                () -> release(new String(request, StandardCharsets.UTF_8)), loop));
+    }
+
+    /** Returns the key of a stream. It includes the peer's domain, so that no other peer can resume the stream. */
+    static String key(String remote, String resumptionId) {
+        return "s2s-" + UUID.nameUUIDFromBytes((remote + ' ' + resumptionId).getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Records a count, unless a higher one is known. Counts wrap around, so they are compared by subtraction. */
+    public void record(String key, int count) {
+        counts.merge(key, count, HandledCounts::higher);
+    }
+
+    private static int higher(int one, int other) {
+        return one - other > 0 ? one : other;
+    }
+
+    void replicate(String key, int count, Runnable task) {
+        record(key, count);
+        replication.replicate(key, count, task);
+    }
+
+    void attach(String key, ServerSession session) {
+        live.put(key, session);
+    }
+
+    void detach(String key, ServerSession session) {
+        live.remove(key, session);
+    }
+
+    /** Closes the stream's previous connection on any node, and returns the highest count that a node knows. */
+    CompletionStage<Optional<Integer>> claim(String key) {
+        CompletionStage<Optional<Integer>> highest = CompletableFuture.completedFuture(decode(release(key)));
+        for (ClusterStatus.Peer peer : cluster.status().peers()) {
+            if (peer.up() && !peer.id().equals(cluster.self())) {
+                CompletableFuture<Optional<Integer>> answer = new CompletableFuture<>();
+                loop.schedule(() -> answer.complete(Optional.empty()), QUERY_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
+                cluster.rpc()
+                        .call(peer.id(), SUBJECT, key.getBytes(StandardCharsets.UTF_8))
+                        .whenComplete((reply, failure) ->
+                                answer.complete(failure == null ? decode(reply) : Optional.empty()));
+                highest = highest.thenCombine(
+                        answer,
+                        (one, other) ->
+                                Stream.concat(one.stream(), other.stream()).reduce(HandledCounts::higher));
+            }
+        }
+        return highest;
+    }
+
+    private byte[] release(String key) {
+        ServerSession previous = live.get(key);
+        if (previous != null) {
+            previous.abort("the stream was resumed on another connection");
+        }
+        Integer count = counts.get(key);
+        return count == null
+                ? new byte[0]
+                : ByteBuffer.allocate(Integer.BYTES).putInt(count).array();
+    }
+
+    private static Optional<Integer> decode(byte[] reply) {
+        return reply.length == Integer.BYTES
+                ? Optional.of(ByteBuffer.wrap(reply).getInt())
+                : Optional.empty();
+    }
+}

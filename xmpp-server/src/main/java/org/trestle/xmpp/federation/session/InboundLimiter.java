@@ -1,0 +1,79 @@
+package org.trestle.xmpp.federation.session;
+
+import java.time.Duration;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.function.Supplier;
+import org.trestle.xmpp.federation.policy.FederationLimit;
+import org.trestle.xmpp.federation.policy.FederationPolicy;
+
+/**
+ * Limits how fast remote domains may send, and how much of it may be stored, per domain and in total. The subdomains of a
+ * domain with a rule share its limits. Confined to the event loop of federation.
+ */
+public final class InboundLimiter {
+    /** The number of domains whose usage is remembered. The total limits still apply to a forgotten one. */
+    private static final int MAX_DOMAINS = 10_000;
+
+    /** A peer may send this many seconds' worth of its rate at once. */
+    private static final int BURST_SECONDS = 4;
+
+    private record Usage(TokenBucket rate, TokenBucket stored) {
+        Usage(long now) {
+            this(new TokenBucket(Duration.ofSeconds(BURST_SECONDS), now), new TokenBucket(Duration.ofDays(1), now));
+        }
+    }
+
+    private final Supplier<FederationPolicy> policy;
+    private final Usage total;
+    private final Map<String, Usage> byDomain = new LinkedHashMap<>(16, 0.75f, true) {
+        @Override
+        protected boolean removeEldestEntry(Map.Entry<String, Usage> eldest) {
+            return size() > MAX_DOMAINS;
+        }
+    };
+
+    public InboundLimiter(Supplier<FederationPolicy> policy, long nowNanos) {
+        this.policy = policy;
+        this.total = new Usage(nowNanos);
+    }
+
+    private Usage usage(String domain, long now) {
+        Usage known = byDomain.get(domain);
+        if (known == null) {
+            known = new Usage(now);
+            byDomain.put(domain, known);
+        }
+        return known;
+    }
+
+    /** Charges received bytes, and returns how long to stop reading from the peer, in nanoseconds. */
+    long received(String domain, int bytes, long now) {
+        TokenBucket own = usage(domain, now).rate();
+        FederationPolicy current = policy.get();
+        long delay = Math.max(
+                own.delayNanos(bytes, ((long) current.limit(FederationLimit.RATE_KIB) << 10) * BURST_SECONDS, now),
+                total.rate()
+                        .delayNanos(
+                                bytes,
+                                ((long) current.limit(FederationLimit.TOTAL_RATE_KIB) << 10) * BURST_SECONDS,
+                                now));
+        own.charge(bytes);
+        total.rate().charge(bytes);
+        return delay;
+    }
+
+    /** Charges bytes that may be stored, or returns false if they exceed a quota. */
+    boolean admitsStored(String domain, int bytes, long now) {
+        TokenBucket own = usage(domain, now).stored();
+        FederationPolicy current = policy.get();
+        if (own.delayNanos(bytes, (long) current.limit(FederationLimit.STORED_MIB) << 20, now) > 0
+                || total.stored().delayNanos(bytes, (long) current.limit(FederationLimit.TOTAL_STORED_MIB) << 20, now)
+                        > 0) {
+            return false;
+        }
+        own.charge(bytes);
+        total.stored().charge(bytes);
+        return true;
+    }
+}

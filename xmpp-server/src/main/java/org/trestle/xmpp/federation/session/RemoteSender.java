@@ -1,0 +1,111 @@
+package org.trestle.xmpp.federation.session;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.concurrent.CompletionStage;
+import org.trestle.auth.keys.Hmac;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.EndpointContext;
+import org.trestle.xmpp.endpoint.OrderedSender;
+import org.trestle.xmpp.endpoint.RemoteDomains;
+import org.trestle.xmpp.endpoint.order.SenderOrder;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stream.XmppStream;
+
+/**
+ * The source of stanzas from another server. It has the priority of an anonymous user. Its ID depends only on its address,
+ * so a remote occupant stays in its rooms when its server connects again, to any node.
+ */
+final class RemoteSender extends Endpoint {
+    private final Jid address;
+    private final InboundStanzas stanzas;
+    private final boolean numbered;
+    private final SenderOrder order =
+            new SenderOrder(new OrderedSender(this, stanza -> context().router().route(stanza, this)));
+
+    /** @param numbered false for services, which keep sequence numbers per sender while a stream has them per connection */
+    RemoteSender(Jid address, boolean numbered, InboundStanzas stanzas, XmppStream stream, EndpointContext context) {
+        super(sessionId(address), Priority.ANONYMOUS, stream, context);
+        this.address = address;
+        this.numbered = numbered;
+        this.stanzas = stanzas;
+    }
+
+    /** Uses a collision-resistant hash, because a sender with another sender's ID could act as that occupant. */
+    private static String sessionId(Jid address) {
+        byte[] hash = Hmac.of("HmacSHA256", new byte[1], address.toString().getBytes(StandardCharsets.UTF_8));
+        return RemoteDomains.SESSION_PREFIX + Base64.getUrlEncoder().encodeToString(Arrays.copyOf(hash, 18));
+    }
+
+    @Override
+    public Jid address() {
+        return address;
+    }
+
+    @Override
+    public boolean isResumable() {
+        return stanzas.isResumable();
+    }
+
+    @Override
+    public int sequenceNumber() {
+        SenderOrder.DeferredStanza deferred = order.current();
+        if (deferred != null) {
+            return deferred.sequenceNumber();
+        }
+        return numbered ? stanzas.sequenceNumber() : 0;
+    }
+
+    @Override
+    public SenderOrder order() {
+        return order;
+    }
+
+    @Override
+    public String sequenceId() {
+        return numbered && stanzas.isResumable() ? stanzas.sequenceId() : id();
+    }
+
+    @Override
+    public boolean mayBeResending() {
+        return stanzas.mayBeResending();
+    }
+
+    @Override
+    public void deferAckUntil(CompletionStage<?> written) {
+        SenderOrder.DeferredStanza deferred = order.current();
+        if (deferred == null) {
+            stanzas.deferAckUntil(written);
+        } else {
+            deferred.deferAckUntil(written);
+        }
+    }
+
+    @Override
+    public boolean willResend() {
+        return isResumable() && context().replication().mayHaveFailedOver();
+    }
+
+    @Override
+    public void stanza(Stanza stanza) {
+        order.receive(stanza);
+    }
+
+    @Override
+    protected long stateBytes() {
+        return 0;
+    }
+
+    @Override
+    public void ping() {
+        stream().keepAlive();
+    }
+
+    @Override
+    protected void onClosed() {
+        // Nothing refers to a remote sender except the cache of its stream, which replaces a closed one.
+    }
+}

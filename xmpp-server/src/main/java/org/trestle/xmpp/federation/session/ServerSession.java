@@ -1,0 +1,446 @@
+package org.trestle.xmpp.federation.session;
+
+import java.time.Duration;
+import java.time.Instant;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.federation.connect.DialbackResponder;
+import org.trestle.xmpp.federation.connect.EstablishedStream;
+import org.trestle.xmpp.federation.session.FederationMeters.Event;
+import org.trestle.xmpp.federation.stream.ServerConnection;
+import org.trestle.xmpp.federation.stream.ServerXml;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.stream.StreamError.Condition;
+import org.trestle.xmpp.stream.StreamXml;
+import org.trestle.xmpp.xml.Namespaces;
+import org.trestle.xmpp.xml.StartTag;
+import org.trestle.xmpp.xml.Token;
+
+/**
+ * An authenticated stream with another server, and its stream management (XEP-0198). Confined to the event loop.
+ *
+ * <p>The stanzas of a resumable stream are numbered by their position in it. When a peer resends stanzas after a failover,
+ * their recipients therefore recognize them, in the same way as those of a resuming client.
+ */
+public final class ServerSession implements ServerConnection.Handler {
+    private static final Duration NEGOTIATION_TIMEOUT = Duration.ofSeconds(20);
+    private static final Duration KEEPALIVE_INTERVAL = Duration.ofSeconds(60);
+    private static final Duration IDLE_TIMEOUT = Duration.ofHours(1);
+    private static final int MAX_RESUMPTION_ID_CHARS = 4000;
+    private static final int MAX_PENDING_REQUESTS = 8;
+
+    /** The cost of an element that is not a stanza, in the rate limit. */
+    private static final int NONZA_BYTES = 20;
+
+    /** Receives the events that concern outbound stanzas. */
+    public interface Listener {
+        /** Reports the handled count of the previous stream. Returns false if that count is impossible. */
+        boolean previousCount(int count);
+
+        /** Reports that stanzas may be sent on a stream that this server has initiated. */
+        void ready(boolean resumed);
+
+        /** Reports that the peer has acknowledged this many more stanzas. */
+        void acknowledged(int stanzas);
+
+        void writable();
+
+        /** @param rejected whether the peer has ended the stream because of something that it received */
+        void closed(String reason, boolean rejected);
+    }
+
+    private enum Management {
+        OFF,
+        RESUMING,
+        ENABLING,
+        ON
+    }
+
+    private final FederationServices services;
+    private final EstablishedStream stream;
+    private final ServerConnection connection;
+    private final InboundStanzas inbound;
+    private final Instant since;
+    private @Nullable DialbackResponder dialback;
+    private @Nullable Listener listener;
+    private @Nullable Consumer<ServerSession> reverseOffer;
+    private Management management = Management.OFF;
+    private @Nullable String resumptionId;
+    private int sent;
+    private int acknowledged;
+    private int pendingRequests;
+    private boolean requestSkipped;
+    private boolean closing;
+    private long sentTotal;
+    private long receivedNanos;
+    private long keepAliveNanos;
+
+    public ServerSession(FederationServices services, EstablishedStream stream) {
+        this.services = services;
+        this.stream = stream;
+        this.connection = stream.connection();
+        this.inbound = new InboundStanzas(services, connection, stream.pair());
+        this.since = services.endpoints().timers().now();
+        this.receivedNanos = services.nanos();
+        this.keepAliveNanos = receivedNanos;
+        if (!stream.initiated() || stream.bidirectional()) {
+            inbound.authorize(stream.pair().remote());
+        }
+        services.sessions().add(this);
+        connection.handler(this);
+    }
+
+    /**
+     * Serves a stream that the peer has initiated.
+     *
+     * @param offer receives this session once if it may carry outbound stanzas too
+     */
+    public void accept(DialbackResponder responder, Consumer<ServerSession> offer) {
+        dialback = responder;
+        reverseOffer = stream.bidirectional() ? offer : null;
+    }
+
+    /** Enables stream management on a stream that this server has initiated, or resumes the previous stream. */
+    public void initiate(Listener outbound, @Nullable String previousId) {
+        listener = outbound;
+        if (!stream.offersManagement()) {
+            outbound.ready(false);
+            return;
+        }
+        connection.deadline(NEGOTIATION_TIMEOUT, "stream management was not negotiated in time");
+        if (previousId == null) {
+            requestManagement();
+            return;
+        }
+        management = Management.RESUMING;
+        resumptionId = previousId;
+        connection.await(services.counts().claim(key(previousId)), count -> {
+            inbound.startCounting("", count.orElse(0), false);
+            connection.sendXml(
+                    ServerXml.management("resume", ServerXml.attribute("previd", previousId) + count(count.orElse(0))));
+        });
+    }
+
+    /** Sets the listener for outbound stanzas on a bidirectional stream that the peer has initiated. */
+    public void listen(Listener outbound) {
+        listener = outbound;
+    }
+
+    private void requestManagement() {
+        management = Management.ENABLING;
+        resumptionId = null;
+        connection.sendXml(ServerXml.management("enable", " resume='true'"));
+    }
+
+    private String key(String id) {
+        return HandledCounts.key(stream.pair().remote(), id);
+    }
+
+    private static String count(int handled) {
+        return " h='" + Integer.toUnsignedString(handled) + '\'';
+    }
+
+    @Override
+    public void header(StartTag tag) {
+        connection.fail(Condition.BAD_FORMAT, "the stream was restarted after authentication");
+    }
+
+    @Override
+    public void element(Token.Child child) {
+        StartTag tag = child.tag();
+        if (tag.namespace().equals(Namespaces.STREAM_MANAGEMENT)) {
+            handleManagement(tag);
+        } else if (dialback != null && tag.namespace().equals(ServerXml.DIALBACK)) {
+            dialback.handle(child.element(), pair -> inbound.authorize(pair.remote()));
+        } else if (!tag.is("features", Namespaces.STREAM)) {
+            offerReverseDirection();
+            inbound.handle(child);
+            return;
+        }
+        inbound.applyRateLimit(NONZA_BYTES + child.content().length, services.nanos());
+    }
+
+    /** Makes the offer when the peer has either negotiated stream management or gone on without it. */
+    private void offerReverseDirection() {
+        Consumer<ServerSession> offer = reverseOffer;
+        if (offer != null) {
+            reverseOffer = null;
+            offer.accept(this);
+        }
+    }
+
+    private void handleManagement(StartTag tag) {
+        String name = tag.name();
+        boolean mayNegotiate = !stream.initiated() && management == Management.OFF;
+        if (management == Management.ON && name.equals("r")) {
+            answerRequest();
+        } else if (management == Management.ON && name.equals("a")) {
+            handleAcknowledgement(handledCount(tag));
+        } else if (mayNegotiate && name.equals("enable")) {
+            enable(isTrue(tag.attribute("resume")));
+        } else if (mayNegotiate && name.equals("resume") && inbound.total() == 0) {
+            resume(Objects.requireNonNullElse(tag.attribute("previd"), ""), handledCount(tag));
+        } else if (management == Management.ENABLING && name.equals("enabled")) {
+            String id = tag.attribute("id");
+            boolean resumable = isTrue(tag.attribute("resume")) && id != null && id.length() <= MAX_RESUMPTION_ID_CHARS;
+            startManagement(resumable ? id : null, 0, 0, false);
+        } else if (management == Management.RESUMING && (name.equals("resumed") || name.equals("failed"))) {
+            handleResumptionResult(name.equals("resumed"), handledCount(tag));
+        } else if (management == Management.ENABLING && name.equals("failed")) {
+            management = Management.OFF;
+            connection.cancelDeadline();
+            Objects.requireNonNull(listener).ready(false);
+        } else {
+            connection.fail(Condition.BAD_FORMAT, "unexpected stream management element");
+        }
+    }
+
+    private static boolean isTrue(@Nullable String value) {
+        return "true".equals(value) || "1".equals(value);
+    }
+
+    private static @Nullable Integer handledCount(StartTag tag) {
+        try {
+            return Integer.parseUnsignedInt(String.valueOf(tag.attribute("h")));
+        } catch (NumberFormatException invalid) {
+            return null;
+        }
+    }
+
+    private void enable(boolean resumable) {
+        if (!resumable) {
+            connection.sendXml(ServerXml.management("enabled", ""));
+            startManagement(null, 0, 0, false);
+            return;
+        }
+        // The standby must know the stream before the peer relies on resuming it.
+        String id = StreamXml.newId();
+        CompletableFuture<Boolean> replicated = new CompletableFuture<>();
+        services.counts().replicate(key(id), 0, () -> replicated.complete(true));
+        connection.deadline(NEGOTIATION_TIMEOUT, "the cluster did not answer; connect again");
+        connection.await(replicated, done -> {
+            connection.sendXml(ServerXml.management("enabled", " resume='true'" + ServerXml.attribute("id", id)));
+            startManagement(id, 0, 0, false);
+        });
+    }
+
+    private void resume(String id, @Nullable Integer peerCount) {
+        connection.await(services.counts().claim(key(id)), count -> {
+            if (count.isEmpty() || peerCount == null) {
+                connection.sendXml("<failed xmlns='" + Namespaces.STREAM_MANAGEMENT + "'><item-not-found xmlns='"
+                        + Namespaces.STANZA_ERRORS + "'/></failed>");
+            } else {
+                services.counts().replicate(key(id), count.get(), () -> {});
+                connection.sendXml(
+                        ServerXml.management("resumed", ServerXml.attribute("previd", id) + count(count.get())));
+                startManagement(id, count.get(), peerCount, true);
+            }
+        });
+    }
+
+    private void handleResumptionResult(boolean resumed, @Nullable Integer peerCount) {
+        boolean plausible =
+                peerCount != null && Objects.requireNonNull(listener).previousCount(peerCount);
+        if (!resumed) {
+            requestManagement();
+        } else if (plausible && peerCount != null) {
+            startManagement(resumptionId, inbound.received(), peerCount, true);
+        } else {
+            connection.fail(Condition.UNDEFINED_CONDITION, "the handled count of the resumed stream is impossible");
+        }
+    }
+
+    private void startManagement(@Nullable String id, int inboundCount, int outboundCount, boolean resumed) {
+        management = Management.ON;
+        resumptionId = id;
+        sent = outboundCount;
+        acknowledged = outboundCount;
+        inbound.startCounting(id == null ? "" : key(id), inboundCount, resumed);
+        if (id != null) {
+            services.counts().attach(inbound.sequenceId(), this);
+        }
+        if (resumed) {
+            services.meters().count(Event.RESUMED);
+        }
+        connection.cancelDeadline();
+        if (stream.initiated()) {
+            Objects.requireNonNull(listener).ready(resumed);
+        } else {
+            offerReverseDirection();
+        }
+    }
+
+    private void answerRequest() {
+        inbound.acknowledgementRequested();
+        if (pendingRequests >= MAX_PENDING_REQUESTS) {
+            requestSkipped = true;
+            return;
+        }
+        pendingRequests++;
+        acknowledge(() -> {
+            pendingRequests--;
+            if (requestSkipped) {
+                requestSkipped = false;
+                answerRequest();
+            }
+        });
+    }
+
+    /** Sends the handled count once its stanzas and the count itself would survive a failure of this node. */
+    private void acknowledge(Runnable then) {
+        int handled = inbound.received();
+        Runnable answer = () -> {
+            connection.sendXml(ServerXml.management("a", count(handled)));
+            then.run();
+        };
+        inbound.whenSafe(
+                inbound.isResumable()
+                        ? () -> services.counts().replicate(inbound.sequenceId(), handled, answer)
+                        : answer);
+    }
+
+    private void handleAcknowledgement(@Nullable Integer count) {
+        if (count == null || count - acknowledged > sent - acknowledged) {
+            connection.fail(
+                    Condition.UNDEFINED_CONDITION,
+                    "the handled count is invalid or higher than the number of stanzas sent");
+        } else if (count - acknowledged >= 0) {
+            int stanzas = count - acknowledged;
+            acknowledged = count;
+            if (listener != null) {
+                listener.acknowledged(stanzas);
+            }
+        }
+    }
+
+    public void send(Stanza stanza) {
+        sent++;
+        sentTotal++;
+        services.meters().count(Event.STANZA_SENT);
+        connection.send(stanza);
+    }
+
+    public void requestAcknowledgement() {
+        connection.sendXml(ServerXml.management("r", ""));
+    }
+
+    public boolean isWritable() {
+        return !closing && connection.isWritable();
+    }
+
+    public boolean isOpen() {
+        return !closing && connection.isOpen();
+    }
+
+    /** Returns whether the peer acknowledges stanzas. */
+    public boolean isManaged() {
+        return management == Management.ON;
+    }
+
+    /** Returns the ID with which the initiating server can resume the stream, or null. */
+    public @Nullable String resumptionId() {
+        return isManaged() ? resumptionId : null;
+    }
+
+    public EstablishedStream stream() {
+        return stream;
+    }
+
+    public Instant since() {
+        return since;
+    }
+
+    public long stanzasSent() {
+        return sentTotal;
+    }
+
+    public long stanzasReceived() {
+        return inbound.total();
+    }
+
+    /** Returns the remote domains of the stream. */
+    public Set<String> remoteDomains() {
+        return inbound.domains().isEmpty() ? Set.of(stream.pair().remote()) : inbound.domains();
+    }
+
+    /** Sends a keepalive or closes an idle stream when that is due. Called about once a second. */
+    public void tick(long now) {
+        inbound.tick();
+        if (connection.receivedSinceLastCheck()) {
+            receivedNanos = now;
+        }
+        if (listener == null && now - receivedNanos > IDLE_TIMEOUT.toNanos()) {
+            closeGracefully(null, "the stream was idle");
+        } else if (now - keepAliveNanos > KEEPALIVE_INTERVAL.toNanos()) {
+            keepAliveNanos = now;
+            connection.sendXml(" ");
+        }
+    }
+
+    /**
+     * Ends the stream without losing inbound stanzas. With stream management, the peer learns which ones were handled.
+     * Without it, those in flight are still handled.
+     */
+    public void closeGracefully(@Nullable StreamError error, String reason) {
+        if (closing) {
+            return;
+        }
+        closing = true;
+        if (!isManaged()) {
+            connection.closeOutput(error);
+            return;
+        }
+        connection.pause(this);
+        connection.deadline(Duration.ofSeconds(1), reason);
+        acknowledge(() -> connection.close(error, reason));
+    }
+
+    /** Ends the stream and handles no further input. */
+    public void close(StreamError error) {
+        connection.close(error, String.valueOf(error.text()));
+    }
+
+    /** Closes the connection without ending the stream, so that it can be resumed. */
+    public void abort(String reason) {
+        connection.abort(reason);
+    }
+
+    @Override
+    public void writable() {
+        if (listener != null) {
+            listener.writable();
+        }
+    }
+
+    @Override
+    public void closed(String reason) {
+        services.sessions().remove(this);
+        if (inbound.isResumable()) {
+            services.counts().detach(inbound.sequenceId(), this);
+            if (!services.endpoints().replication().mayHaveFailedOver()) {
+                services.counts().record(inbound.sequenceId(), inbound.settled());
+            }
+        }
+        String error = connection.peerError();
+        if (listener != null) {
+            listener.closed(
+                    reason,
+                    error != null
+                            && Stream.of(
+                                            "policy-violation",
+                                            "invalid-",
+                                            "bad-",
+                                            "not-well-formed",
+                                            "improper-",
+                                            "restricted-",
+                                            "unsupported-",
+                                            "host-")
+                                    .anyMatch(error::startsWith));
+        }
+    }
+}

@@ -1,0 +1,27 @@
+package org.trestle.xmpp.federation.session;
+
+import java.time.Duration;
+
+/** Limits a rate in bytes. The capacity is one period's worth, and the rate may change between calls. Not thread-safe. */
+final class TokenBucket {
+    private final long periodNanos;
+    private double used;
+    private long updatedNanos;
+
+    TokenBucket(Duration period, long nowNanos) {
+        this.periodNanos = period.toNanos();
+        this.updatedNanos = nowNanos;
+    }
+
+    /** Returns how long it takes until {@code bytes} more fit within the rate, or 0 if they fit now. */
+    long delayNanos(int bytes, long bytesPerPeriod, long nowNanos) {
+        used = Math.max(0, used - (double) (nowNanos - updatedNanos) * bytesPerPeriod / periodNanos);
+        updatedNanos = nowNanos;
+        double excess = used + bytes - bytesPerPeriod;
+        return excess <= 0 ? 0 : (long) Math.ceil(excess * periodNanos / bytesPerPeriod);
+    }
+
+    void charge(int bytes) {
+        used += bytes;
+    }
+}

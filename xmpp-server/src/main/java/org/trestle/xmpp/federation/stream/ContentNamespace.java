@@ -1,0 +1,72 @@
+package org.trestle.xmpp.federation.stream;
+
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.List;
+import org.trestle.xmpp.stanza.Payload;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaCodec;
+import org.trestle.xmpp.xml.Element;
+import org.trestle.xmpp.xml.ElementContent;
+import org.trestle.xmpp.xml.ElementReader;
+import org.trestle.xmpp.xml.Namespaces;
+import org.trestle.xmpp.xml.XmlWriter;
+
+/**
+ * Translates between {@code jabber:client} and {@code jabber:server} (RFC 6120 4.8.3). A payload inherits the namespace
+ * of its stream, so only children that declare the namespace themselves need a change. Stanzas inside other elements,
+ * such as {@code forwarded}, keep their namespace.
+ */
+public final class ContentNamespace {
+    private static final byte[] CLIENT = Namespaces.CLIENT.getBytes(StandardCharsets.US_ASCII);
+    private static final byte[] SERVER = Namespaces.SERVER.getBytes(StandardCharsets.US_ASCII);
+
+    private ContentNamespace() {}
+
+    /** Returns the stanza for a server-to-server stream. */
+    public static Stanza outbound(Stanza stanza) {
+        return mentions(stanza.payload(), CLIENT) ? inherit(stanza, Namespaces.CLIENT, Namespaces.SERVER) : stanza;
+    }
+
+    /** Returns a stanza from a server-to-server stream in the form for local delivery. */
+    public static Stanza inbound(Stanza stanza) {
+        return mentions(stanza.payload(), SERVER) ? inherit(stanza, Namespaces.SERVER, Namespaces.CLIENT) : stanza;
+    }
+
+    /** Avoids parsing the payloads that do not contain the namespace at all, which are nearly all. */
+    private static boolean mentions(byte[] payload, byte[] namespace) {
+        for (int i = 0; i + namespace.length <= payload.length; i++) {
+            if (payload[i] == namespace[0]
+                    && Arrays.equals(payload, i, i + namespace.length, namespace, 0, namespace.length)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    private static Stanza inherit(Stanza stanza, String source, String target) {
+        List<Element> children = ElementReader.elements(stanza.payload(), target);
+        if (children.stream().noneMatch(child -> child.namespace().equals(source))) {
+            return stanza;
+        }
+        byte[] payload = XmlWriter.bytes(
+                children.stream().map(child -> moved(child, source, target)).toList(), target);
+        return StanzaCodec.stanza(
+                StanzaCodec.kindAndType(stanza),
+                stanza.to(),
+                stanza.from(),
+                stanza.id(),
+                stanza.lang(),
+                Payload.of(payload));
+    }
+
+    private static Element moved(Element element, String source, String target) {
+        if (!element.namespace().equals(source)) {
+            return element;
+        }
+        List<ElementContent> content = element.content().stream()
+                .map(node -> node instanceof Element child ? moved(child, source, target) : node)
+                .toList();
+        return new Element(target, element.name(), element.attributes(), content);
+    }
+}

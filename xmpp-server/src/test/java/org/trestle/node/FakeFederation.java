@@ -1,0 +1,67 @@
+package org.trestle.node;
+
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import org.trestle.xmpp.federation.FederationControl;
+import org.trestle.xmpp.federation.FederationStatus;
+import org.trestle.xmpp.federation.connect.ConnectionStep;
+import org.trestle.xmpp.federation.connect.ConnectionStep.Kind;
+import org.trestle.xmpp.federation.link.LinkStatus;
+import org.trestle.xmpp.federation.policy.DomainPair;
+
+/** The federation service of a {@link FakeNode}. It reaches example.org, and finds an expired certificate everywhere else. */
+final class FakeFederation implements FederationControl {
+    private static final ConnectionStep EXPIRED =
+            ConnectionStep.failed(Kind.CERTIFICATE, "the certificate expired at 2026-01-01T00:00:00Z");
+
+    @Override
+    public CompletionStage<FederationStatus> status() {
+        DomainPair partner = new DomainPair("example.com", "example.org");
+        return CompletableFuture.completedFuture(new FederationStatus(
+                List.of(),
+                null,
+                List.of(
+                        new LinkStatus(partner, true, 2, 900, null),
+                        new LinkStatus(new DomainPair("example.com", "example.net"), false, 0, 0, EXPIRED)),
+                List.of(new FederationStatus.StreamStatus(
+                        partner,
+                        true,
+                        true,
+                        "192.0.2.7",
+                        "EXTERNAL",
+                        "acknowledged",
+                        Instant.parse("2026-11-01T15:30:00Z"),
+                        40,
+                        38)),
+                Map.of("spam.example", "the federation settings do not allow this domain")));
+    }
+
+    @Override
+    public CompletionStage<Optional<ConnectionStep>> probe(DomainPair pair, Consumer<ConnectionStep> steps) {
+        boolean works = pair.remote().equals("example.org");
+        steps.accept(new ConnectionStep(Kind.TCP, true, "connected to 192.0.2.7:5269"));
+        steps.accept(
+                works
+                        ? new ConnectionStep(Kind.AUTHENTICATION, true, "example.org has accepted " + pair.local())
+                        : EXPIRED);
+        return CompletableFuture.completedFuture(works ? Optional.empty() : Optional.of(EXPIRED));
+    }
+
+    @Override
+    public boolean isFederated(String domain) {
+        return domain.endsWith("example.com");
+    }
+
+    @Override
+    public CompletionStage<Optional<String>> checkOwnCertificate(String domain) {
+        return CompletableFuture.completedFuture(
+                domain.equals("example.com")
+                        ? Optional.empty()
+                        : Optional.of("the certificate is not for " + domain + " but for example.com"));
+    }
+}

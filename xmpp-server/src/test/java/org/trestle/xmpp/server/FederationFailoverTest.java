@@ -1,0 +1,119 @@
+package org.trestle.xmpp.server;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.trestle.xmpp.server.FederatedNetwork.await;
+import static org.trestle.xmpp.server.FederationTest.chat;
+
+import java.util.function.IntFunction;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.trestle.xmpp.server.FederatedNetwork.Site;
+
+/** Tests that stanzas between two clusters arrive exactly once and in order when a node of either is lost or stopped. */
+final class FederationFailoverTest {
+    private static final int MESSAGES = 600;
+
+    private FederatedNetwork network;
+    private Site a;
+    private Site b;
+
+    @BeforeEach
+    void start() throws Exception {
+        network = new FederatedNetwork();
+        a = network.site("a.test", 3);
+        b = network.site("b.test", 3);
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        network.close();
+    }
+
+    private interface Fault {
+        void apply() throws Exception;
+    }
+
+    /** Makes node 0 of a.test the owner of the link, which connects to node 0 of b.test. */
+    private void connectFirstNodes(Wire recipient) throws Exception {
+        try (Wire opener = a.client(0, "opener")) {
+            opener.send(chat("bob@b.test/r", "open"));
+            recipient.until("<body>open<");
+        }
+    }
+
+    /** Applies the fault while messages are in flight, and expects each message once and in order. */
+    private static void expectAll(Wire sender, IntFunction<String> message, Wire recipient, Fault fault)
+            throws Exception {
+        for (int i = 0; i <= MESSAGES; i++) {
+            sender.send(message.apply(i));
+            if (i == MESSAGES / 2) {
+                recipient.until("<body>0<");
+                fault.apply();
+            }
+        }
+        for (int i = 1; i <= MESSAGES; i++) {
+            assertEquals(Integer.toString(i), recipient.until("<body>(\\d+)<").group(1));
+        }
+    }
+
+    private void expectAllChats(Fault fault) throws Exception {
+        try (Wire alice = a.client(2, "alice");
+                Wire bob = b.client(2, "bob")) {
+            bob.send("<enable xmlns='urn:xmpp:sm:3' resume='true'/>").until("<enabled");
+            connectFirstNodes(bob);
+            a.cluster.node(2).keepsDeliveredFrames = true; // The real bus also returns frames that have just arrived.
+            expectAll(alice, i -> chat("bob@b.test/r", i), bob, fault);
+        }
+    }
+
+    @Test
+    void theOwnerOfTheLinkIsLost() throws Exception {
+        expectAllChats(() -> a.lose(0));
+        assertEquals(1, a.counted("taken-over"));
+        assertEquals(1, a.counted("resumed"));
+    }
+
+    @Test
+    void theOwnerOfTheLinkIsStopped() throws Exception {
+        expectAllChats(() -> await(a.servers.get(0).closeWithNode()));
+        assertEquals(1, a.counted("taken-over"));
+    }
+
+    @Test
+    void theReceivingNodeIsLost() throws Exception {
+        expectAllChats(() -> b.lose(0));
+        assertEquals(1, b.counted("resumed"));
+    }
+
+    @Test
+    void aRemoteOccupantMissesNothingWhenTheOwnerOfTheRoomsLinkIsLost() throws Exception {
+        String room = "team@conference.a.test";
+        try (Wire alice = a.client(2, "alice");
+                Wire bob = b.client(2, "bob")) {
+            // The first stanza of the room service is an IQ result of node 0, which therefore owns the link.
+            bob.send("<iq type='get' id='p' to='conference.a.test'><ping xmlns='urn:xmpp:ping'/></iq>")
+                    .until("id=.p.");
+            alice.send("<presence to='" + room + "/alice'/>").until("<subject");
+            bob.send("<presence to='" + room + "/bob'/>").until("<subject");
+            expectAll(
+                    alice,
+                    i -> "<message to='" + room + "' type='groupchat'><body>" + i + "</body></message>",
+                    bob,
+                    () -> a.lose(0));
+            bob.send("<message to='" + room + "' type='groupchat'><body>still here</body></message>")
+                    .until("<body>still here<");
+        }
+    }
+
+    @Test
+    void contactsLearnOfASessionThatWasLostTogetherWithTheOwner() throws Exception {
+        try (Wire alice = a.client(0, "alice");
+                Wire bob = b.client(2, "bob")) {
+            alice.send("<presence to='bob@b.test/r'/>");
+            bob.until("<presence from=.alice@a.test/r.");
+            a.lose(0);
+            bob.until("from=.alice@a.test/r.[^>]*type=.unavailable.");
+        }
+    }
+}
