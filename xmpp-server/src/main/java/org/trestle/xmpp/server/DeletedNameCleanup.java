@@ -58,7 +58,8 @@ public final class DeletedNameCleanup implements AutoCloseable {
                         (keys, deleted) -> affiliations.removeDeleted(deleted),
                         (keys, deleted) -> new SpaceStore(tables, new SecureRandom()).removeOwners(deleted),
                         new SubscriptionCleaner(tables, executor)::removeDeleted,
-                        new PubSubGrantCleaner(new PubSubStore(cluster, store, timers), executor)));
+                        new PubSubGrantCleaner(new PubSubStore(cluster, store, timers), executor),
+                        new StoredDataCleaner(tables, store)));
         this.subscriptions = List.of(
                 tables.watch(DeletedNames.TABLE, (before, after) -> schedule(Duration.ZERO)),
                 tables.watch(DeletedNames.MIGRATIONS, (before, after) -> schedule(Duration.ZERO)),

@@ -31,6 +31,11 @@ import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
 import org.trestle.node.backup.TestBackup;
+import org.trestle.store.ArchiveEntry;
+import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchiveQuery;
+import org.trestle.store.KeyQuery;
+import org.trestle.store.Store;
 import org.trestle.xmpp.feature.calls.space.SpaceField;
 import org.trestle.xmpp.feature.calls.space.SpaceStore;
 import org.trestle.xmpp.jid.Jid;
@@ -96,6 +101,27 @@ final class DeletedAccountsTest extends RoomFixture {
                 .delete("users", KIM)
                 .delete(DeletedNames.MIGRATIONS, DeletedNames.TRACKED)
                 .build()));
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void archivesAndKeyedRecordsAreDeletedWithTheAccount(boolean createdAgainAtOnce) throws Exception {
+        ArchiveName kims = ArchiveName.messagesOf(KIM);
+        ArchiveName other = ArchiveName.messagesOf("other@trestle.test");
+        Store store = cluster.node(0).store;
+        await(store.write()
+                .append(List.of(new ArchiveEntry(kims, other.owner()), new ArchiveEntry(other, KIM)), new byte[1])
+                .put(KIM, "vcard", new byte[1])
+                .commit());
+        await(accounts.del(KIM));
+        if (createdAgainAtOnce) {
+            await(accounts.add(KIM, "second", false));
+        } else {
+            awaitCleanup();
+        }
+        assertEquals(0, await(store.query(ArchiveQuery.of(kims).build())).total());
+        assertEquals(0, await(store.read(KeyQuery.prefix(KIM, ""))).ownerBytes());
+        assertEquals(1, await(store.query(ArchiveQuery.of(other).build())).total());
     }
 
     /** The background cleanup never runs here, as if the node that deleted the account had failed. */

@@ -1,0 +1,53 @@
+package org.trestle.xmpp.server;
+
+import java.util.Collection;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Predicate;
+import org.trestle.auth.accounts.DeletedNames;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.RecordHead;
+import org.trestle.cluster.api.Tables;
+import org.trestle.store.Store;
+import org.trestle.store.StoreWrite;
+
+/** Deletes the archives and keyed records of deleted accounts. */
+final class StoredDataCleaner implements DeletedNames.Cleaner {
+    private static final String ACCOUNTS = "users";
+
+    /** This many names of the maximum length fit into one command. */
+    private static final int NAMES_PER_CHANGE = 100;
+
+    private final Tables tables;
+    private final Store store;
+
+    StoredDataCleaner(Tables tables, Store store) {
+        this.tables = tables;
+        this.store = store;
+    }
+
+    @Override
+    public CompletionStage<Void> clean(Collection<String> names, Predicate<String> deleted) {
+        List<String> accounts = names.stream()
+                .filter(name -> name.contains("@") && deleted.test(name) && tables.get(ACCOUNTS, name) == null)
+                .distinct()
+                .toList();
+        if (accounts.isEmpty() || tables.get(RecordHead.TABLE, RecordHead.KEY) == null) {
+            return CompletableFuture.completedFuture(null);
+        }
+        int count = Math.min(accounts.size(), NAMES_PER_CHANGE);
+        Change.Builder change = Change.of();
+        StoreWrite write = store.write();
+        for (String account : accounts.subList(0, count)) {
+            // Another node may finish the cleanup first. The data of a new account with the same name must then
+            // survive.
+            change.delete(ACCOUNTS, account, Change.ABSENT);
+            write.deleteOwner(account);
+        }
+        write.addTo(change);
+        return tables.commit(change.build())
+                .thenCompose(outcome ->
+                        clean(outcome.applied() ? accounts.subList(count, accounts.size()) : accounts, deleted));
+    }
+}
