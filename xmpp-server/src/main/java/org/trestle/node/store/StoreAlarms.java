@@ -24,7 +24,9 @@ public final class StoreAlarms implements AlarmTracker.Source {
 
     @Override
     public List<Alarm> now() {
-        return of(node, store.health(), store.limits(), store.isStalled());
+        return store.head() == null && store.admits()
+                ? List.of()
+                : of(node, store.health(), store.limits(), store.isStalled());
     }
 
     /** @param stalled whether no reachable node can supply what the copy lacks */

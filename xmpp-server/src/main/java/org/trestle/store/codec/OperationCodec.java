@@ -83,6 +83,11 @@ public final class OperationCodec {
         return encoded.length > 0 && encoded[0] == CLEAR;
     }
 
+    /** Returns whether the encoded operation is a {@link StoreOperation.Notice}, without decoding it. */
+    public static boolean isNotice(byte[] encoded) {
+        return encoded.length > 0 && encoded[0] == NOTICE;
+    }
+
     private static void entry(StoreEncoder out, ArchiveEntry entry) {
         out.archive(entry.archive()).text(entry.peer());
     }

@@ -75,16 +75,22 @@ public final class LocalCopy {
     /** Opens the file of this head's history if it is not open, and retries after a failure when that is due. */
     void follow(RecordHead received) {
         if (head != null && head.history() != received.history()) {
-            close();
-            uncommitted.clear();
-            uncommittedBytes = 0;
-            failure = null;
-            damage = null;
+            release();
         }
         head = received;
         if (engine == null && (failure == null || System.nanoTime() - lastAttempt >= RETRY_INTERVAL_NANOS)) {
             reopen();
         }
+    }
+
+    /** Closes the file and forgets its history, because the node has switched to another log. */
+    void release() {
+        close();
+        head = null;
+        uncommitted.clear();
+        uncommittedBytes = 0;
+        failure = null;
+        damage = null;
     }
 
     private void reopen() {

@@ -5,6 +5,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.NodeId;
@@ -24,11 +25,14 @@ final class StoreCatchUp {
     /** The pause after a batch is the time that it took divided by this number, which leaves room for clients. */
     private static final int PAUSE_DIVISOR = 3;
 
+    /** A few failures are normal while the nodes start or elect a leader. */
+    private static final int STALLED_AFTER_FAILURES = 5;
+
     private final StoreWorker worker;
     private final StoreRpc rpc;
     private final Timers timers;
     private final AtomicBoolean active = new AtomicBoolean();
-    private volatile boolean stalled;
+    private final AtomicInteger failures = new AtomicInteger();
     private volatile boolean closed;
 
     StoreCatchUp(StoreWorker worker, StoreRpc rpc, Timers timers) {
@@ -37,9 +41,9 @@ final class StoreCatchUp {
         this.timers = timers;
     }
 
-    /** Returns whether the latest attempt found no node that could supply what this node lacks. */
+    /** Returns whether the latest attempts found no node that could supply what this node lacks. */
     boolean isStalled() {
-        return stalled && isNeeded();
+        return failures.get() >= STALLED_AFTER_FAILURES && isNeeded();
     }
 
     private boolean isNeeded() {
@@ -61,7 +65,7 @@ final class StoreCatchUp {
             if (worker.health().isComplete()) {
                 LOG.info("the store of this node is complete");
             }
-            stalled = false;
+            failures.set(0);
             active.set(false);
             start();
             return;
@@ -74,9 +78,10 @@ final class StoreCatchUp {
         CompletionStage<Boolean> progressed =
                 worker.health().state() == StoreHealth.State.DAMAGED ? rebuild(head) : copyBatch(head);
         progressed.whenComplete((copied, failure) -> {
-            stalled = failure != null;
-            Duration pause =
-                    stalled || !copied ? RETRY_DELAY : Duration.ofNanos((timers.nanos() - started) / PAUSE_DIVISOR);
+            failures.updateAndGet(count -> failure == null ? 0 : count + 1);
+            Duration pause = failure != null || !copied
+                    ? RETRY_DELAY
+                    : Duration.ofNanos((timers.nanos() - started) / PAUSE_DIVISOR);
             timers.after(pause, this::step);
         });
     }

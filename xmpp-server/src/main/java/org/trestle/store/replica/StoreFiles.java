@@ -47,13 +47,13 @@ final class StoreFiles {
         Path file = file(directory, head.history(), DATABASE);
         Path fork = file(directory, head.history(), FORK);
         if (!Files.exists(fork)) {
-            return SqliteEngine.open(file, head.seed());
+            return SqliteEngine.open(ownerOnly(file), head.seed());
         }
         String[] fields = Files.readString(fork).trim().split(" ", -1);
         if (!Files.exists(file)) {
             move(file(directory, Long.parseLong(fields[0]), DATABASE), file);
         }
-        SqliteEngine engine = SqliteEngine.open(file, head.seed());
+        SqliteEngine engine = SqliteEngine.open(ownerOnly(file), head.seed());
         try {
             engine.skipTo(Long.parseLong(fields[1]));
             engine.startAfter(Long.parseLong(fields[2]));
@@ -134,6 +134,15 @@ final class StoreFiles {
                     directory, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rwx------")));
             DurableFiles.force(directory.toAbsolutePath().resolveSibling(""));
         }
+    }
+
+    /** Creates a missing file that only its owner can read. SQLite gives its write-ahead log the same permissions. */
+    private static Path ownerOnly(Path file) throws IOException {
+        if (!Files.exists(file)) {
+            Files.createFile(file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));
+            DurableFiles.force(file.toAbsolutePath().resolveSibling(""));
+        }
+        return file;
     }
 
     private static void move(Path from, Path to) throws IOException {

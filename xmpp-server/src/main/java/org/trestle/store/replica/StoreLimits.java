@@ -16,7 +16,7 @@ import org.trestle.cluster.api.Tables;
  * @param reserveBytes additions are refused while less than this is free on the disk
  */
 public record StoreLimits(int retentionDays, long archiveBytes, long keyedBytes, long totalBytes, long reserveBytes) {
-    public static final StoreLimits DEFAULT = new StoreLimits(0, 1L << 30, 16L << 20, 0, 512L << 20);
+    public static final StoreLimits DEFAULT = new StoreLimits(0, 1L << 30, 16L << 20, 0, 256L << 20);
 
     static final String TABLE = "store-limits";
 

@@ -18,6 +18,8 @@ import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Failures;
 import org.trestle.cluster.api.RecordHead;
 import org.trestle.store.StoreException;
+import org.trestle.store.StoreOperation;
+import org.trestle.store.codec.OperationCodec;
 import org.trestle.store.codec.SequencedOperation;
 
 /**
@@ -34,6 +36,9 @@ final class StoreWorker {
 
     /** Without a task, the thread is woken only for this much work, or after {@link #POLL_MILLIS}. */
     private static final int WAKE_UP_BYTES = 128 << 10;
+
+    /** Stands in for a notice, of which the file needs only the number. */
+    private static final byte[] EMPTY_NOTICE = OperationCodec.encode(new StoreOperation.Notice("", new byte[0]));
 
     private static final long POLL_MILLIS = 250;
     private static final int TASKS_PER_ROUND = 32;
@@ -150,6 +155,9 @@ final class StoreWorker {
             }
             received = head;
             if (head == null || closed) {
+                if (thread != null) {
+                    wakeUp();
+                }
                 return;
             }
             if (queuedBytes >= MAX_QUEUED_BYTES) {
@@ -159,8 +167,9 @@ final class StoreWorker {
             long sequence = head.sequence() - records.size();
             long bytes = queuedBytes;
             for (byte[] record : records) {
-                queue.add(new SequencedOperation(++sequence, head.time(), record));
-                bytes += record.length + OPERATION_OVERHEAD_BYTES;
+                byte[] body = OperationCodec.isNotice(record) ? EMPTY_NOTICE : record;
+                queue.add(new SequencedOperation(++sequence, head.time(), body));
+                bytes += body.length + OPERATION_OVERHEAD_BYTES;
             }
             queuedBytes = bytes;
             operations.add(records.size());
@@ -236,7 +245,9 @@ final class StoreWorker {
         } finally {
             lock.unlock();
         }
-        if (head != null) {
+        if (head == null) {
+            copy.release();
+        } else {
             boolean hadFailed = copy.hasFailed();
             copy.follow(head);
             if (hadFailed && !copy.hasFailed()) {
@@ -253,7 +264,7 @@ final class StoreWorker {
     }
 
     private void awaitWork() throws InterruptedException {
-        if (!signalled && !closed && !(copy.hasBackgroundWork() && received != null)) {
+        if (!signalled && !closed && !copy.hasBackgroundWork()) {
             sleeping = queue.isEmpty() && tasks.isEmpty() && copy.isIdle();
             while (sleeping) {
                 hasWork.await();

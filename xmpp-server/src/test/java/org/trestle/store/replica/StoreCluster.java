@@ -5,7 +5,9 @@ import static org.trestle.store.StoreConformance.await;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.DataInput;
 import java.io.DataInputStream;
+import java.io.DataOutput;
 import java.io.DataOutputStream;
 import java.io.IOException;
 import java.lang.reflect.Proxy;
@@ -133,12 +135,12 @@ public final class StoreCluster implements AutoCloseable, Timers {
         }
 
         @Override
-        public void snapshot(java.io.DataOutput out) {
+        public void snapshot(DataOutput out) {
             throw new UnsupportedOperationException();
         }
 
         @Override
-        public void restore(long index, java.io.DataInput in) {
+        public void restore(long index, DataInput in) {
             throw new UnsupportedOperationException();
         }
     }
@@ -155,6 +157,7 @@ public final class StoreCluster implements AutoCloseable, Timers {
         public SimpleMeterRegistry registry;
         private final Map<String, Function<byte[], CompletionStage<byte[]>>> handlers = new ConcurrentHashMap<>();
         private volatile boolean up;
+        private volatile boolean isolated;
 
         private Member(int index) {
             id = new NodeId("00000000000000a" + index);
@@ -172,9 +175,9 @@ public final class StoreCluster implements AutoCloseable, Timers {
 
         /** Starts the node with another node's snapshot, as if the log had been compacted. */
         public void startFromSnapshotOf(Member other) throws IOException {
-            create();
             ByteArrayOutputStream snapshot = new ByteArrayOutputStream();
             other.state.snapshot(new DataOutputStream(snapshot));
+            create();
             state.restore(entries.size(), new DataInputStream(new ByteArrayInputStream(snapshot.toByteArray())));
             serve();
         }
@@ -210,6 +213,11 @@ public final class StoreCluster implements AutoCloseable, Timers {
             feed.close();
         }
 
+        /** Makes this node's own requests to other nodes fail. It still applies the log and answers requests. */
+        public void isolate(boolean on) {
+            isolated = on;
+        }
+
         /** Returns the store's database file. */
         public Path file() throws IOException {
             try (Stream<Path> all = Files.list(files)) {
@@ -240,7 +248,7 @@ public final class StoreCluster implements AutoCloseable, Timers {
         @Override
         public CompletionStage<byte[]> call(NodeId node, String subject, byte[] request) {
             return members.stream()
-                    .filter(member -> member.id.equals(node) && member.up)
+                    .filter(member -> member.id.equals(node) && member.up && !isolated)
                     .map(member -> member.handlers.get(subject).apply(request))
                     .findFirst()
                     .orElseGet(() -> CompletableFuture.failedFuture(new IOException("unreachable")));
