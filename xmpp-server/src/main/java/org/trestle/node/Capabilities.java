@@ -39,6 +39,8 @@ import org.trestle.node.edge.admin.EdgeCapability;
 import org.trestle.node.edge.admin.EdgeCommands;
 import org.trestle.node.federation.FederationCapability;
 import org.trestle.node.jitsi.JitsiCommands;
+import org.trestle.node.ldap.LdapCommands;
+import org.trestle.node.ldap.LdapService;
 import org.trestle.node.pki.CertificateValidator;
 import org.trestle.node.pki.IdentityLoader;
 import org.trestle.node.pki.PkiCommands;
@@ -81,6 +83,7 @@ final class Capabilities {
             Membership membership,
             SharedSettings settings,
             Accounts accounts,
+            LdapService ldap,
             Operators operators,
             CallBridges callBridges,
             SecureRandom random,
@@ -143,6 +146,7 @@ final class Capabilities {
                         dependencies.operators(),
                         dependencies.callBridges(),
                         dependencies.settings()),
+                new LdapCommands(dependencies.cluster(), dependencies.ldap(), dependencies.settings()::domainNames),
                 new JitsiCommands(
                         dependencies.cluster(),
                         dependencies.accounts(),
@@ -213,6 +217,7 @@ final class Capabilities {
         all.addAll(CallBridgeCommands.definitions());
         all.addAll(ClusterCommands.definitions());
         all.addAll(AccountsCapability.definitions());
+        all.addAll(LdapCommands.definitions());
         all.addAll(JitsiCommands.definitions());
         all.addAll(SpaceCommands.definitions());
         all.addAll(LiveCallCommands.definitions());

@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.SshAccess;
+import org.trestle.auth.ldap.LdapSettingsStore;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.node.ClusterNode;
 import org.trestle.cluster.pki.CertificateFingerprint;
@@ -141,6 +142,7 @@ final class NodeAdministration {
                 new GuardedMembership(cluster, cluster, runtime.store),
                 settings,
                 access.accounts,
+                access.ldap,
                 access.operators,
                 access.callBridges,
                 runtime.random,
@@ -232,6 +234,7 @@ final class NodeAdministration {
                         timers::now)),
                 new KnownSecrets(
                         access.callBridges,
+                        new LdapSettingsStore(cluster.tables()),
                         services.turnTables,
                         services.externalRelays,
                         options.turn(),

@@ -4,6 +4,7 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -20,6 +21,7 @@ import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.cluster.node.ClusterNode;
 import org.trestle.cluster.time.Timers;
 import org.trestle.node.config.NodeConfig;
+import org.trestle.node.ldap.LdapService;
 import org.trestle.node.pki.PkiException;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.xmpp.LoginMechanisms;
@@ -32,6 +34,7 @@ final class NodeAuthentication {
 
     final ClusterKey clusterKey;
     final TableAccounts accounts;
+    final LdapService ldap;
     final Operators operators;
     final PasswordStore passwords;
     final TableCallBridges callBridges;
@@ -58,7 +61,13 @@ final class NodeAuthentication {
                 ServedDomains.only(() -> served(settings, config)),
                 cleanup.names());
         operators = new Operators(cluster.tables(), derivation);
-        passwords = new PasswordStore(accounts, operators);
+        ldap = new LdapService(
+                cluster,
+                accounts,
+                (account, vcard) -> CompletableFuture.completedFuture(null),
+                timers,
+                runtime.metrics);
+        passwords = new PasswordStore(accounts, operators, ldap);
         callBridges = new TableCallBridges(cluster.tables(), runtime.random, cleanup.names());
         authorities = LoginMechanisms.authorities(options.xmpp().clients());
         mechanisms = new TokenMechanisms(

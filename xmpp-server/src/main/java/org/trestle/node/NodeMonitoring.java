@@ -89,6 +89,7 @@ final class NodeMonitoring {
                                 resolvedRefusals,
                                 timers::now),
                         externalRelayAlarms,
+                        access.ldap,
                         new ClockAlarms(clocks, timers::nanos),
                         new HostAlarms(config.node().name(), () -> HostResources.now(config.data())),
                         new ServiceAlarms(config.node().name(), services.xmpp::enabled, services.turn::startFailure),

@@ -21,8 +21,10 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestFactory;
@@ -30,10 +32,13 @@ import org.junit.jupiter.api.io.TempDir;
 import org.trestle.auth.fast.ClientTokens;
 import org.trestle.auth.fast.FastToken;
 import org.trestle.auth.fast.HashedTokenMechanism;
+import org.trestle.auth.ldap.LdapSettingsStore;
 import org.trestle.auth.scram.Credentials;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.CommandDispatcher;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.ldap.TestLdapServer;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.shell.Invocation;
 import org.trestle.node.shell.NewFile;
@@ -48,8 +53,15 @@ import org.trestle.node.shell.Terminal;
 final class DialoguesTest {
     private static final Path DIALOGUES = Path.of("src/test/dialogues/console");
 
+    private static final List<TestLdapServer> LDAP_SERVERS = new CopyOnWriteArrayList<>();
+
     @TempDir
     Path data;
+
+    @AfterAll
+    static void stopLdapServers() {
+        LDAP_SERVERS.forEach(TestLdapServer::close);
+    }
 
     @TestFactory
     Stream<DynamicTest> dialogues() throws IOException {
@@ -117,6 +129,7 @@ final class DialoguesTest {
                 actual.append(terminal.shown
                         .toString()
                         .replace(own.toString(), "/DATA")
+                        .replaceAll("ldap://127.0.0.1:\\d+", "ldap://127.0.0.1:389")
                         .replaceAll("ticket-[\\w-]{40,}", "ticket-…"));
                 assertEquals("$!=".indexOf(line.charAt(0)), exit, line + "\n" + terminal.shown);
             }
@@ -173,6 +186,13 @@ final class DialoguesTest {
                                 "bob@example.com",
                                 new ClientTokens("5f1c09a2b7e4", "Conversations on Pixel", null, token, Change.ABSENT));
                 node.cluster().directory().bind("bob@example.com", "Conversations/5f1c09a2b7e4", "phone", new byte[0]);
+            }
+            case "alice is in an LDAP directory" -> {
+                TestLdapServer ldap = new TestLdapServer();
+                LDAP_SERVERS.add(ldap);
+                ldap.addUser("alice");
+                new LdapSettingsStore(node.cluster().tables()).put(ldap.settings("example.com"));
+                node.level = Cluster.RESOURCE_LIMITS;
             }
             case "a call from outside" -> node.outside.call("198.51.100.7");
             case "all three nodes answer" -> node.connectThirdNodeToDns();

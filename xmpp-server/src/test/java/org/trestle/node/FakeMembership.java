@@ -23,6 +23,7 @@ abstract class FakeMembership implements Membership {
     static final NodeId THIRD = new NodeId("3f00000000000003");
     final LocalTables tables = new LocalTables();
     ClusterStatus status = TestClusterStatuses.alone();
+    int level = 1;
 
     @Override
     public CompletionStage<Void> initialize(Consumer<String> progress) {

@@ -14,6 +14,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -24,6 +25,7 @@ import org.trestle.auth.accounts.SshAccess;
 import org.trestle.auth.accounts.TableAccounts;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.auth.callbridge.TableCallBridges;
+import org.trestle.auth.ldap.LdapSettingsStore;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Directory;
@@ -63,6 +65,7 @@ import org.trestle.node.dns.DnsCommands;
 import org.trestle.node.dns.FakeZones;
 import org.trestle.node.drain.NodeDrain;
 import org.trestle.node.federation.FederationCapability;
+import org.trestle.node.ldap.LdapService;
 import org.trestle.node.pki.CertificateValidator;
 import org.trestle.node.pki.IdentityLoader;
 import org.trestle.node.pki.PkiDirectory;
@@ -334,6 +337,7 @@ final class FakeNode extends FakeMembership implements XmppControl {
                 this,
                 settings(),
                 accounts,
+                ldap(),
                 operators,
                 callBridges,
                 random,
@@ -402,6 +406,7 @@ final class FakeNode extends FakeMembership implements XmppControl {
                         () -> Instant.parse("2026-11-21T15:30:00Z"))),
                 new KnownSecrets(
                         callBridges,
+                        new LdapSettingsStore(tables),
                         turn.shared(),
                         new ExternalTurnServerStore(tables),
                         turnConfig(data),
@@ -429,6 +434,15 @@ final class FakeNode extends FakeMembership implements XmppControl {
 
     CallBridges callBridges() {
         return callBridges;
+    }
+
+    private LdapService ldap() {
+        return new LdapService(
+                cluster(),
+                accounts,
+                (account, vcard) -> CompletableFuture.completedFuture(null),
+                new FrozenTimers(),
+                new io.micrometer.core.instrument.simple.SimpleMeterRegistry());
     }
 
     Accounts accounts() {

@@ -54,4 +54,9 @@ record FakeNodeCluster(NodeId self, NodeRpc rpc, Directory directory, FakeMember
         listener.accept(true);
         return () -> {};
     }
+
+    @Override
+    public int level() {
+        return membership.level;
+    }
 }

@@ -105,7 +105,10 @@ final class AccountImport {
 
     private void derive(ImportFile.Entry account, Map<String, ScramKeys> keys) {
         Row row = tables.get(TableAccounts.TABLE, account.jid());
-        if (row == null || (passwords && !hasPassword(row, account.password()))) {
+        if (row == null
+                || (passwords
+                        && new ExternalAccountStore(tables).activeLink(row.key()) == null
+                        && !hasPassword(row, account.password()))) {
             keys.put(account.jid(), derivation.derive(account.password()));
         }
     }

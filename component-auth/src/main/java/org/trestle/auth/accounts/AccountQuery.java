@@ -60,7 +60,7 @@ public record AccountQuery(String search, Kind kind, int offset, int limit) {
         return switch (kind) {
             case ALL -> true;
             case ADMIN -> AccountRow.decode(row).admin();
-            case DISABLED -> AccountStatus.decode(row).disabled();
+            case DISABLED -> AccountStatus.decode(row).isDisabledOrSuspended();
             case GUEST -> AccountStatus.decode(row).expiry() != null;
         };
     }

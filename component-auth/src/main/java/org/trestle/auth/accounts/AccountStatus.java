@@ -11,8 +11,14 @@ import org.trestle.cluster.api.UnreadableException;
  *
  * @param disabled whether an administrator has disabled it
  * @param expiry when a guest account expires and is deleted; null for a permanent account
+ * @param suspended whether the directory to which the account is linked does not allow it to log in
  */
-public record AccountStatus(boolean disabled, @Nullable Instant expiry) {
+public record AccountStatus(boolean disabled, @Nullable Instant expiry, boolean suspended) {
+
+    /** Creates a status that is not suspended. */
+    public AccountStatus(boolean disabled, @Nullable Instant expiry) {
+        this(disabled, expiry, false);
+    }
 
     /** The default status: enabled and permanent. */
     public static final AccountStatus DEFAULT = new AccountStatus(false, null);
@@ -23,15 +29,21 @@ public record AccountStatus(boolean disabled, @Nullable Instant expiry) {
     private static final ByteFormat FORMAT = new ByteFormat(1);
     private static final int DISABLED = 1;
     private static final int EXPIRES = 2;
+    private static final int SUSPENDED = 4;
 
     /** Returns the status of a guest with this expiry, truncated to milliseconds. */
     public static AccountStatus guest(Instant expiry) {
         return new AccountStatus(false, Instant.ofEpochMilli(expiry.toEpochMilli()));
     }
 
-    /** Returns whether the account is disabled or has expired. */
+    /** Returns whether an administrator or the directory has disabled the account. */
+    public boolean isDisabledOrSuspended() {
+        return disabled || suspended;
+    }
+
+    /** Returns whether the account is disabled, is suspended or has expired. */
     public boolean isBlocked(Instant now) {
-        return disabled || isExpired(now);
+        return isDisabledOrSuspended() || isExpired(now);
     }
 
     /** Returns whether the account has expired. */
@@ -41,7 +53,7 @@ public record AccountStatus(boolean disabled, @Nullable Instant expiry) {
 
     byte[] encode() {
         return FORMAT.write(out -> {
-            out.writeByte((disabled ? DISABLED : 0) | (expiry == null ? 0 : EXPIRES));
+            out.writeByte((disabled ? DISABLED : 0) | (expiry == null ? 0 : EXPIRES) | (suspended ? SUSPENDED : 0));
             if (expiry != null) {
                 out.writeLong(expiry.toEpochMilli());
             }
@@ -60,7 +72,7 @@ public record AccountStatus(boolean disabled, @Nullable Instant expiry) {
                 if (in.available() > 0) {
                     throw new IllegalArgumentException("it has trailing bytes");
                 }
-                return new AccountStatus((flags & DISABLED) != 0, expiry);
+                return new AccountStatus((flags & DISABLED) != 0, expiry, (flags & SUSPENDED) != 0);
             });
         } catch (UnreadableException unreadable) {
             return new AccountStatus(true, null);

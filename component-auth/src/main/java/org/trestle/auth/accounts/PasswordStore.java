@@ -10,7 +10,13 @@ import org.trestle.auth.scram.ScramHash;
 import org.trestle.auth.scram.ScramKeys;
 
 /** The credentials of all accounts: of users by bare JID, and of management accounts by name. */
-public record PasswordStore(Credentials users, Credentials operators) implements Credentials {
+public record PasswordStore(Credentials users, Credentials operators, ExternalPasswords external)
+        implements Credentials {
+
+    /** Creates a store without external account sources. */
+    public PasswordStore(Credentials users, Credentials operators) {
+        this(users, operators, ExternalPasswords.NONE);
+    }
 
     private Credentials of(String account) {
         return account.indexOf('@') < 0 ? operators : users;
@@ -43,6 +49,6 @@ public record PasswordStore(Credentials users, Credentials operators) implements
 
     @Override
     public @Nullable CompletionStage<PasswordVerdict> verifyExternally(String account, String password) {
-        return of(account).verifyExternally(account, password);
+        return account.indexOf('@') < 0 ? null : external.verify(account, password);
     }
 }

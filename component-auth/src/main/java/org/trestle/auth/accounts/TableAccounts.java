@@ -46,6 +46,7 @@ public final class TableAccounts implements Accounts, Credentials {
     private final DeletedNames deletedNames;
     private final MissingKeyIndex missingKeys;
     private final FastTokenStore tokens;
+    private final ExternalAccountStore external;
 
     public TableAccounts(Tables tables, KeyDerivation derivation) {
         this(tables, derivation, InstantSource.system());
@@ -74,6 +75,7 @@ public final class TableAccounts implements Accounts, Credentials {
         this.domains = domains;
         this.derivation = derivation;
         this.accountData = new AccountData(tables);
+        this.external = new ExternalAccountStore(tables);
         this.missingKeys = new MissingKeyIndex(tables);
         this.tokens = new FastTokenStore(tables, this, this::isTemporary, clock);
     }
@@ -143,12 +145,17 @@ public final class TableAccounts implements Accounts, Credentials {
     @Override
     public CompletionStage<Void> passwd(String jid, String password) {
         return withRow(jid, row -> {
+            if (external.activeLink(row.key()) != null) {
+                return failed(
+                        ErrorCategory.CONFLICT,
+                        "the LDAP directory manages the password of " + row.key() + "; change it there");
+            }
             boolean admin = AccountRow.decode(row).admin();
             return keys(derivation, password)
                     .thenCompose(keys -> replace(
                             row,
                             new AccountRow(admin, keys),
-                            FastTokenStore.revokeAll(Change.of(), tables, row.key())));
+                            FastTokenStore.revokeAll(external.unlink(Change.of(), row.key()), tables, row.key())));
         });
     }
 
@@ -164,12 +171,13 @@ public final class TableAccounts implements Accounts, Credentials {
                 row -> updateStatus(
                         row,
                         now -> new AccountStatus(
-                                now.disabled(), AccountStatus.guest(expiry).expiry())));
+                                now.disabled(), AccountStatus.guest(expiry).expiry(), now.suspended())));
     }
 
     @Override
     public CompletionStage<Void> enable(String jid, boolean enabled) {
-        return withRow(jid, row -> updateStatus(row, now -> new AccountStatus(!enabled, now.expiry())));
+        return withRow(
+                jid, row -> updateStatus(row, now -> new AccountStatus(!enabled, now.expiry(), now.suspended())));
     }
 
     private CompletionStage<Void> updateStatus(Row account, UnaryOperator<AccountStatus> change) {
@@ -251,12 +259,29 @@ public final class TableAccounts implements Accounts, Credentials {
         AccountStatus accountStatus = status(jid);
         return row == null || !accountStatus.isBlocked(clock.instant())
                 ? null
-                : new BlockedAccount(keys(row), accountStatus.disabled() ? BlockReason.DISABLED : BlockReason.EXPIRED);
+                : new BlockedAccount(
+                        keys(row), accountStatus.isDisabledOrSuspended() ? BlockReason.DISABLED : BlockReason.EXPIRED);
     }
 
     @Override
     public Set<ScramHash> hashes(String domain, @Nullable String jid) {
+        if (external.hasSource(domain)) {
+            // The directory needs the password itself, so SCRAM is possible only for a local account.
+            ExternalAccountStore.AccountState state = jid == null ? null : external.read(jid);
+            boolean isLocal = state != null && state.isLocal();
+            if (!isLocal) {
+                return Set.of();
+            }
+        }
         return jid == null ? missingKeys.common(domain) : missingKeys.of(jid);
+    }
+
+    @Override
+    public List<String> passwordVersions(String jid) {
+        ExternalAccountStore.Link link = external.activeLink(jid);
+        return link == null || keys(jid) == null
+                ? Credentials.super.passwordVersions(jid)
+                : List.of(link.passwordVersion());
     }
 
     @Override

@@ -57,7 +57,12 @@ public final class UserAccessCommands {
 
     private Confirmation enable(Request request) throws ConsoleException {
         Await.appliedEverywhere(cluster, accounts.enable(request.argument(0), true));
-        return Confirmation.of("user " + Prepared.bareJid(request.argument(0)) + " enabled");
+        String jid = Prepared.bareJid(request.argument(0));
+        return Confirmation.of("user " + jid + " enabled"
+                + (accounts.status(jid).suspended()
+                        ? ", but the LDAP directory does not allow this user to log in; \"xmpp ldap test " + jid
+                                + "\" shows why"
+                        : ""));
     }
 
     private Confirmation disconnect(Request request) throws ConsoleException {

@@ -24,7 +24,7 @@ public final class UserSearchCommands {
     private static final Fields<ListedUser> USER = Fields.<ListedUser>of()
             .with("jid", Schema.TEXT, user -> user.account().jid())
             .with("admin", Schema.FLAG, user -> user.account().admin())
-            .optional("disabled", Schema.FLAG, user -> user.account().status().disabled() ? true : null)
+            .optional("disabled", Schema.FLAG, user -> user.account().status().isDisabledOrSuspended() ? true : null)
             .optional("guestUntil", Schema.TEXT, user -> user.account().status().expiry())
             .optional("sessions", Schema.NUMBER, user -> user.sessions() == 0 ? null : user.sessions());
 
@@ -84,7 +84,7 @@ public final class UserSearchCommands {
             Instant expiry = account.status().expiry();
             text.append(account.jid())
                     .append(account.admin() ? " (admin)" : "")
-                    .append(account.status().disabled() ? " (disabled)" : "")
+                    .append(account.status().isDisabledOrSuspended() ? " (disabled)" : "")
                     .append(expiry == null ? "" : " (guest until " + expiry + ")")
                     .append('\n');
         }

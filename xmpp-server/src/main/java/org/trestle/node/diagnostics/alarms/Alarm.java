@@ -99,6 +99,12 @@ public record Alarm(String type, String about, String reason, String description
     /** An operator has drained an edge, and it does not accept new clients. {@link #about} is the edge. */
     public static final String EDGE_DRAINING = "edgeDraining";
 
+    /** A node cannot use the LDAP directory of a domain, so password logins fail. {@link #about} is the domain. */
+    public static final String LDAP_UNAVAILABLE = "ldapUnavailable";
+
+    /** Some accounts, rosters or vCards do not agree with the LDAP directory, or a change needs confirmation. {@link #about} is the domain. */
+    public static final String LDAP_SYNC_INCOMPLETE = "ldapSyncIncomplete";
+
     /** A configured syslog server cannot be reached. */
     public static final String SYSLOG_UNAVAILABLE = "syslogServerUnavailable";
 

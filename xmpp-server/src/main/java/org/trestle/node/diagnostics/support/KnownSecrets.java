@@ -5,6 +5,7 @@ import java.util.List;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.auth.ldap.LdapSettingsStore;
 import org.trestle.node.diagnostics.alarms.notify.NotificationConfig;
 import org.trestle.node.turn.TurnConfig;
 import org.trestle.node.turn.TurnTables;
@@ -21,6 +22,7 @@ import org.trestle.turn.credentials.StaticUser;
  */
 public record KnownSecrets(
         CallBridges callBridges,
+        LdapSettingsStore ldap,
         TurnTables turn,
         ExternalTurnServerStore others,
         TurnConfig config,
@@ -31,6 +33,7 @@ public record KnownSecrets(
     @Override
     public List<String> get() {
         List<String> secrets = new ArrayList<>(storage.get());
+        secrets.addAll(ldap.secrets());
         callBridges.list().forEach(bridge -> secrets.add(bridge.secret().reveal()));
         turn.credentials().users().values().stream().map(StaticUser::password).forEach(secrets::add);
         turn.credentials().keys().stream().map(SharedKey::secret).forEach(secrets::add);

@@ -1,0 +1,220 @@
+package org.trestle.auth.ldap;
+
+import com.unboundid.ldap.sdk.LDAPConnection;
+import com.unboundid.ldap.sdk.LDAPConnectionOptions;
+import com.unboundid.ldap.sdk.LDAPException;
+import com.unboundid.ldap.sdk.LDAPURL;
+import com.unboundid.ldap.sdk.ResultCode;
+import com.unboundid.ldap.sdk.extensions.StartTLSExtendedRequest;
+import com.unboundid.util.ssl.HostNameSSLSocketVerifier;
+import com.unboundid.util.ssl.SSLUtil;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.security.GeneralSecurityException;
+import java.security.KeyStore;
+import java.security.cert.Certificate;
+import java.security.cert.CertificateFactory;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import javax.net.ssl.SSLSocketFactory;
+import javax.net.ssl.TrustManagerFactory;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Connects to the servers of one directory. Each operation has its own connection, so that a user's bind never affects
+ * another search. Thread-safe; all operations block.
+ */
+public final class LdapClient {
+    private static final int CONNECT_TIMEOUT_MILLIS = 3_000;
+    private static final int RESPONSE_TIMEOUT_MILLIS = 5_000;
+    private static final int MAX_SERVERS = 8;
+
+    /** Work on a connection that is bound as the service account. It may be repeated on another server. */
+    @FunctionalInterface
+    public interface Operation<T> {
+        T run(LdapSession session) throws LdapFailure;
+    }
+
+    private final LdapSettings settings;
+    private final LdapLayout layout;
+    private final List<LDAPURL> servers = new ArrayList<>();
+    private final boolean useTls;
+    private final SSLSocketFactory tls;
+    private final InstantSource clock;
+
+    /** The server that answered last. It is tried first, so that a failed server delays only one operation. */
+    private volatile int preferred;
+
+    /** Validates the settings, and does not connect yet. */
+    public LdapClient(LdapSettings settings, InstantSource clock) throws LdapFailure {
+        this.settings = settings;
+        this.clock = clock;
+        try {
+            this.useTls =
+                    LdapLayout.choice(settings, LdapOption.TLS, "on", "off").equals("on");
+            for (String url : settings.get(LdapOption.URL, "").split("[,\\s]+", -1)) {
+                if (!url.isEmpty()) {
+                    servers.add(parseUrl(url, useTls));
+                }
+            }
+            if (servers.isEmpty() || servers.size() > MAX_SERVERS) {
+                throw new IllegalArgumentException("--url must name 1 to " + MAX_SERVERS
+                        + " servers, such as ldaps://ldap1.example.com,ldaps://ldap2.example.com");
+            }
+            this.layout = LdapLayout.of(settings);
+            if (settings.get(LdapOption.BIND_DN) != null
+                    && settings.get(LdapOption.PASSWORD, "").isEmpty()) {
+                throw new IllegalArgumentException("--bind-dn needs a password (--password-file)");
+            }
+            this.tls = socketFactory(settings.get(LdapOption.CA));
+        } catch (IllegalArgumentException invalid) {
+            throw new LdapFailure(LdapStep.SETTINGS, String.valueOf(invalid.getMessage()));
+        }
+    }
+
+    private static LDAPURL parseUrl(String text, boolean useTls) {
+        if (!text.matches("(?i)ldaps?://[^/@?]+/?")) {
+            // The text is not quoted, because it may contain credentials.
+            throw new IllegalArgumentException(
+                    "--url must have the form ldaps://HOST[:PORT] or ldap://HOST[:PORT], without a user or a path");
+        }
+        try {
+            LDAPURL url = new LDAPURL(text);
+            if (!useTls
+                    && (url.getScheme().equals("ldaps")
+                            || !url.hostProvided()
+                            || !url.getHost().matches("localhost|::1|127(\\.\\d{1,3}){3}"))) {
+                throw new IllegalArgumentException(
+                        "--tls off is allowed only for ldap:// on a loopback address, because passwords would cross the network unencrypted");
+            }
+            if (!url.hostProvided()) {
+                throw new IllegalArgumentException("--url lacks a host name");
+            }
+            return url;
+        } catch (LDAPException invalid) {
+            throw new IllegalArgumentException("--url has an invalid host or port");
+        }
+    }
+
+    /** Trusts the certificates in {@code pem}, or the CAs of the Java runtime if it is null. */
+    private static SSLSocketFactory socketFactory(@Nullable String pem) {
+        try {
+            KeyStore anchors = null;
+            if (pem != null) {
+                anchors = KeyStore.getInstance(KeyStore.getDefaultType());
+                anchors.load(null, null);
+                for (Certificate certificate : CertificateFactory.getInstance("X.509")
+                        .generateCertificates(new ByteArrayInputStream(pem.getBytes(StandardCharsets.UTF_8)))) {
+                    anchors.setCertificateEntry("ca" + anchors.size(), certificate);
+                }
+            }
+            TrustManagerFactory trust = TrustManagerFactory.getInstance("PKIX");
+            trust.init(anchors);
+            return new SSLUtil(trust.getTrustManagers()).createSSLSocketFactory();
+        } catch (GeneralSecurityException | IOException invalid) {
+            throw new IllegalArgumentException("the CA certificates cannot be used: " + invalid.getMessage());
+        }
+    }
+
+    public LdapSettings settings() {
+        return settings;
+    }
+
+    /** Runs an operation on the first server on which it succeeds. If it fails on all, the failure names each cause. */
+    public <T> T call(LdapStep.Trace trace, Operation<T> operation) throws LdapFailure {
+        List<String> causes = new ArrayList<>();
+        LdapStep furthest = LdapStep.CONNECT;
+        int first = preferred;
+        for (int i = 0; i < servers.size(); i++) {
+            int index = (first + i) % servers.size();
+            try (LDAPConnection connection = connect(servers.get(index), trace)) {
+                T result = operation.run(new LdapSession(connection, layout, clock.instant()));
+                preferred = index;
+                return result;
+            } catch (LdapFailure failure) {
+                String cause = name(servers.get(index)) + ": " + failure.description();
+                trace.record(failure.step(), false, cause);
+                causes.add(cause);
+                furthest = failure.step().compareTo(furthest) > 0 ? failure.step() : furthest;
+            }
+        }
+        throw new LdapFailure(furthest, String.join("; ", causes));
+    }
+
+    /** Connects and binds to every server, and returns the causes for those that fail. */
+    public List<String> failingServers() {
+        List<String> causes = new ArrayList<>();
+        for (LDAPURL server : servers) {
+            try {
+                connect(server, LdapStep.Trace.NONE).close();
+            } catch (LdapFailure failure) {
+                causes.add(name(server) + ": " + failure.description());
+            }
+        }
+        return causes;
+    }
+
+    private static String name(LDAPURL server) {
+        return server.getScheme() + "://"
+                + (server.getHost().contains(":") ? "[" + server.getHost() + "]" : server.getHost()) + ":"
+                + server.getPort();
+    }
+
+    private LDAPConnection connect(LDAPURL server, LdapStep.Trace trace) throws LdapFailure {
+        LDAPConnectionOptions options = new LDAPConnectionOptions();
+        options.setConnectTimeoutMillis(CONNECT_TIMEOUT_MILLIS);
+        options.setResponseTimeoutMillis(RESPONSE_TIMEOUT_MILLIS);
+        options.setUseSynchronousMode(true);
+        options.setFollowReferrals(false);
+        options.setSSLSocketVerifier(new HostNameSSLSocketVerifier(true));
+        boolean direct = server.getScheme().equals("ldaps");
+        LDAPConnection connection = direct ? new LDAPConnection(tls, options) : new LDAPConnection(options);
+        LdapStep step = LdapStep.CONNECT;
+        String bindDn = settings.get(LdapOption.BIND_DN);
+        try {
+            connection.connect(server.getHost(), server.getPort());
+            trace.record(step, true, name(server));
+            step = LdapStep.TLS;
+            if (useTls && !direct) {
+                ResultCode result = connection
+                        .processExtendedOperation(new StartTLSExtendedRequest(tls))
+                        .getResultCode();
+                if (!result.equals(ResultCode.SUCCESS)) {
+                    throw new LDAPException(result);
+                }
+            }
+            trace.record(step, true, useTls ? "the certificate is trusted" : "not used (--tls off)");
+            step = LdapStep.SERVICE_BIND;
+            connection.bind(bindDn == null ? "" : bindDn, bindDn == null ? "" : settings.get(LdapOption.PASSWORD, ""));
+            trace.record(step, true, bindDn == null ? "anonymous" : bindDn);
+            return connection;
+        } catch (LDAPException failure) {
+            connection.close();
+            throw explain(step, failure);
+        }
+    }
+
+    private static LdapFailure explain(LdapStep step, LDAPException failure) {
+        // With ldaps, the library reports the handshake as part of connecting, and these errors only in its message.
+        String message = String.valueOf(failure.getMessage());
+        if (message.contains("Hostname verification failed")) {
+            return new LdapFailure(
+                    LdapStep.TLS, "the certificate is not issued for this host name; use one of its names in --url");
+        }
+        if (message.contains("PKIX path")) {
+            return new LdapFailure(LdapStep.TLS, "the certificate is not trusted (--ca-file names its CA)", failure);
+        }
+        if (step == LdapStep.TLS || message.contains("SSL")) {
+            return new LdapFailure(
+                    LdapStep.TLS, step == LdapStep.TLS ? "StartTLS failed" : "the TLS handshake failed", failure);
+        }
+        return new LdapFailure(
+                step,
+                step == LdapStep.CONNECT
+                        ? "cannot connect"
+                        : "the bind of the service account (--bind-dn, --password-file) failed",
+                failure);
+    }
+}

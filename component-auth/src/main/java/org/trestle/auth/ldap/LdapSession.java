@@ -1,0 +1,311 @@
+package org.trestle.auth.ldap;
+
+import com.unboundid.asn1.ASN1OctetString;
+import com.unboundid.ldap.sdk.DN;
+import com.unboundid.ldap.sdk.Filter;
+import com.unboundid.ldap.sdk.LDAPConnection;
+import com.unboundid.ldap.sdk.LDAPException;
+import com.unboundid.ldap.sdk.ResultCode;
+import com.unboundid.ldap.sdk.SearchRequest;
+import com.unboundid.ldap.sdk.SearchResult;
+import com.unboundid.ldap.sdk.SearchResultEntry;
+import com.unboundid.ldap.sdk.SearchScope;
+import com.unboundid.ldap.sdk.controls.SimplePagedResultsControl;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.attempts.LoginRefusal;
+
+/** The searches and the user's bind on one connection. Not thread-safe; all operations block. */
+public final class LdapSession {
+    /** The maximum number of entries that one search reads. */
+    public static final int MAX_ENTRIES = 100_000;
+
+    private static final int PAGE_ENTRIES = 500;
+    private static final int NAMES_PER_LOOKUP = 100;
+
+    /** Active Directory's matching rule that follows nested groups. */
+    private static final String IN_CHAIN = "1.2.840.113556.1.4.1941";
+
+    private final LDAPConnection connection;
+    private final LdapLayout layout;
+    private final Instant now;
+
+    LdapSession(LDAPConnection connection, LdapLayout layout, Instant now) {
+        this.connection = connection;
+        this.layout = layout;
+        this.now = now;
+    }
+
+    /** The outcome of a login. {@code user} is null unless exactly one entry has the name. */
+    public record Login(@Nullable LdapUser user, @Nullable LoginRefusal refusal) {}
+
+    /** Finds a user and binds with the password. The connection must not be used for searches afterwards. */
+    public Login logIn(String name, String password, LdapStep.Trace trace) throws LdapFailure {
+        List<LdapUser> found = find(name);
+        if (found.size() != 1) {
+            trace.record(
+                    LdapStep.SEARCH,
+                    false,
+                    (found.isEmpty() ? "no entry" : found.size() + " entries") + " below " + layout.base()
+                            + (found.isEmpty() ? " matches " : " match ") + layout.named(List.of(name)));
+            return new Login(null, LoginRefusal.NO_ACCOUNT);
+        }
+        LdapUser user = found.get(0);
+        if (user.entryId().isEmpty()) {
+            throw new LdapFailure(
+                    LdapStep.SEARCH,
+                    "the service account cannot read " + layout.schema().idAttribute
+                            + " of the entry; check --type and the access rules");
+        }
+        trace.record(LdapStep.SEARCH, true, user.dn());
+        trace.record(
+                LdapStep.ENABLED,
+                user.disabledBy() == null,
+                user.disabledBy() == null
+                        ? "the entry is not disabled"
+                        : "the entry is disabled by its attribute " + user.disabledBy());
+        if (layout.requiredGroup() != null) {
+            trace.record(
+                    LdapStep.GROUP,
+                    user.permitted(),
+                    (user.permitted() ? "a member of " : "not a member of ") + layout.requiredGroup());
+        }
+        // Only a client that knows the password learns that the account may not log in.
+        LoginRefusal refusal = bind(user, password, trace);
+        return new Login(user, refusal != null || user.mayLogIn() ? refusal : LoginRefusal.DISABLED);
+    }
+
+    private @Nullable LoginRefusal bind(LdapUser user, String password, LdapStep.Trace trace) throws LdapFailure {
+        if (password.isEmpty()) {
+            // Many servers accept an empty password as an anonymous bind (RFC 4513 5.1.2).
+            trace.record(LdapStep.PASSWORD, false, "the password is empty");
+            return LoginRefusal.WRONG_PASSWORD;
+        }
+        try {
+            connection.bind(user.dn(), password);
+            trace.record(LdapStep.PASSWORD, true, "the directory accepts the password");
+            return null;
+        } catch (LDAPException failure) {
+            if (!Set.of(
+                            ResultCode.INVALID_CREDENTIALS,
+                            ResultCode.INAPPROPRIATE_AUTHENTICATION,
+                            ResultCode.CONSTRAINT_VIOLATION,
+                            ResultCode.UNWILLING_TO_PERFORM)
+                    .contains(failure.getResultCode())) {
+                throw new LdapFailure(LdapStep.PASSWORD, "the user's bind failed", failure);
+            }
+            trace.record(LdapStep.PASSWORD, false, "the directory refuses the bind: " + LdapFailure.describe(failure));
+            // Active Directory sends these codes only if the password is correct.
+            String diagnostic = String.valueOf(failure.getDiagnosticMessage());
+            if (diagnostic.contains("data 533") || diagnostic.contains("data 701")) {
+                return LoginRefusal.DISABLED;
+            }
+            return diagnostic.contains("data 532") || diagnostic.contains("data 773")
+                    ? LoginRefusal.EXPIRED
+                    : LoginRefusal.WRONG_PASSWORD;
+        }
+    }
+
+    /** Returns the entries with this login name. */
+    public List<LdapUser> find(String name) throws LdapFailure {
+        Map<String, List<LdapUser>> users = new HashMap<>();
+        Filter filter = layout.named(List.of(name));
+        requireComplete(searchUsers(filter, users));
+        return withPermissions(users, filter).getOrDefault(name, List.of());
+    }
+
+    /**
+     * Lists all users. Each known name that the listing lacks is also looked up directly, so a name is absent from the
+     * result only if the directory has said so, even if the listing was truncated.
+     */
+    public LdapListing list(Collection<String> known) throws LdapFailure {
+        Map<String, List<LdapUser>> users = new TreeMap<>();
+        boolean complete = searchUsers(layout.allUsers(), users);
+        if (complete) {
+            withPermissions(users, layout.allUsers());
+        } else {
+            users.clear();
+        }
+        List<String> absent =
+                known.stream().filter(name -> !users.containsKey(name)).toList();
+        for (int start = 0; start < absent.size(); start += NAMES_PER_LOOKUP) {
+            Map<String, List<LdapUser>> more = new HashMap<>();
+            Filter filter = layout.named(absent.subList(start, Math.min(absent.size(), start + NAMES_PER_LOOKUP)));
+            requireComplete(searchUsers(filter, more));
+            withPermissions(more, filter).forEach(users::putIfAbsent);
+        }
+        return new LdapListing(users, complete);
+    }
+
+    private boolean searchUsers(Filter filter, Map<String, List<LdapUser>> users) throws LdapFailure {
+        return search(
+                LdapStep.SEARCH,
+                layout.base(),
+                filter,
+                entry -> {
+                    String[] values = entry.getAttributeValues(layout.loginAttribute());
+                    Arrays.stream(values == null ? new String[0] : values)
+                            .map(layout::localPart)
+                            .filter(Objects::nonNull)
+                            .distinct()
+                            .forEach(name -> users.computeIfAbsent(name, first -> new ArrayList<>(1))
+                                    .add(layout.schema().user(name, entry, now)));
+                },
+                layout.schema().attributes(layout.loginAttribute()));
+    }
+
+    /** Marks the members of the required group. {@code scope} is the filter with which the users were found. */
+    private Map<String, List<LdapUser>> withPermissions(Map<String, List<LdapUser>> users, Filter scope)
+            throws LdapFailure {
+        String group = layout.requiredGroup();
+        if (group != null) {
+            Set<String> members = members(group, scope);
+            users.values()
+                    .forEach(entries -> entries.replaceAll(user -> user.withPermission(
+                            members.contains(normalized(user.dn())) || members.contains(user.name()))));
+        }
+        return users;
+    }
+
+    /** Returns the members of the groups that become shared rosters, by group name. Only the given users are included. */
+    public Map<String, Set<String>> rosterGroups(Collection<LdapUser> users) throws LdapFailure {
+        Map<String, Set<String>> groups = new TreeMap<>();
+        Filter filter = layout.rosterGroups();
+        if (filter == null) {
+            return groups;
+        }
+        Map<String, List<String>> namesByKey = new HashMap<>();
+        for (LdapUser user : users) {
+            namesByKey
+                    .computeIfAbsent(normalized(user.dn()), first -> new ArrayList<>(1))
+                    .add(user.name());
+            namesByKey.put(user.name(), List.of(user.name()));
+        }
+        List<SearchResultEntry> entries = new ArrayList<>();
+        requireComplete(search(LdapStep.GROUP, layout.groupBase(), filter, entries::add, "cn"));
+        for (SearchResultEntry entry : entries) {
+            String name = LdapSchema.text(entry, "cn");
+            if (!name.isEmpty()) {
+                Set<String> names = groups.computeIfAbsent(name, first -> new TreeSet<>());
+                members(entry.getDN(), layout.allUsers())
+                        .forEach(key -> names.addAll(namesByKey.getOrDefault(key, List.of())));
+            }
+        }
+        return groups;
+    }
+
+    /** Returns the normalised DNs of a group's members, and the login names of those that a POSIX group lists. */
+    private Set<String> members(String group, Filter scope) throws LdapFailure {
+        boolean nested = layout.schema() == LdapSchema.ACTIVE_DIRECTORY;
+        SearchResultEntry entry = nested
+                ? read(LdapStep.GROUP, group, "cn")
+                : read(LdapStep.GROUP, group, "member", "uniqueMember", "memberUid");
+        if (entry == null) {
+            throw new LdapFailure(
+                    LdapStep.GROUP, "the group " + group + " does not exist, or the service account cannot read it");
+        }
+        Set<String> members = new HashSet<>();
+        if (nested) {
+            Filter inGroup = Filter.createExtensibleMatchFilter("memberOf", IN_CHAIN, false, group);
+            requireComplete(search(
+                    LdapStep.GROUP,
+                    layout.base(),
+                    Filter.createANDFilter(scope, inGroup),
+                    user -> members.add(normalized(user.getDN())),
+                    SearchRequest.NO_ATTRIBUTES));
+            return members;
+        }
+        entry.getAttributes().forEach(attribute -> {
+            for (String value : attribute.getValues()) {
+                String name = attribute.getBaseName().equalsIgnoreCase("memberUid")
+                        ? layout.localPart(value)
+                        : normalized(value);
+                if (name != null) {
+                    members.add(name);
+                }
+            }
+        });
+        return members;
+    }
+
+    /** Reads a user's names and photo. Returns null if the entry no longer exists. */
+    public @Nullable LdapProfile profile(LdapUser user) throws LdapFailure {
+        SearchResultEntry entry =
+                read(LdapStep.SEARCH, user.dn(), "displayName", "cn", "givenName", "sn", "thumbnailPhoto", "jpegPhoto");
+        if (entry == null) {
+            return null;
+        }
+        byte[] photo =
+                entry.getAttributeValueBytes(entry.hasAttribute("thumbnailPhoto") ? "thumbnailPhoto" : "jpegPhoto");
+        return new LdapProfile(
+                LdapSchema.text(entry, "displayName", "cn"),
+                LdapSchema.text(entry, "givenName"),
+                LdapSchema.text(entry, "sn"),
+                photo == null ? new byte[0] : photo);
+    }
+
+    private @Nullable SearchResultEntry read(LdapStep step, String dn, String... attributes) throws LdapFailure {
+        try {
+            return connection.getEntry(dn, attributes);
+        } catch (LDAPException failure) {
+            throw new LdapFailure(step, "cannot read " + dn, failure);
+        }
+    }
+
+    /** Searches page by page (RFC 2696). Returns false if a size limit has truncated the result. */
+    private boolean search(
+            LdapStep step, String base, Filter filter, Consumer<SearchResultEntry> entries, String... attributes)
+            throws LdapFailure {
+        SearchRequest request = new SearchRequest(base, SearchScope.SUB, filter, attributes);
+        ASN1OctetString cookie = null;
+        try {
+            for (int read = 0; read < MAX_ENTRIES; ) {
+                request.setControls(new SimplePagedResultsControl(PAGE_ENTRIES, cookie, false));
+                SearchResult page = connection.search(request);
+                page.getSearchEntries().forEach(entries);
+                SimplePagedResultsControl next = SimplePagedResultsControl.get(page);
+                if (next == null || !next.moreResultsToReturn()) {
+                    return true;
+                }
+                cookie = next.getCookie();
+                read += Math.max(page.getEntryCount(), PAGE_ENTRIES);
+            }
+            return false;
+        } catch (LDAPException failure) {
+            if (failure.getResultCode().equals(ResultCode.SIZE_LIMIT_EXCEEDED)
+                    || failure.getResultCode().equals(ResultCode.ADMIN_LIMIT_EXCEEDED)) {
+                return false;
+            }
+            throw new LdapFailure(step, "the search below " + base + " failed", failure);
+        }
+    }
+
+    private static void requireComplete(boolean complete) throws LdapFailure {
+        if (!complete) {
+            throw new LdapFailure(
+                    LdapStep.SEARCH,
+                    "a search exceeded the server's size limit; raise that limit for the service account");
+        }
+    }
+
+    /** Returns a DN in a form that is equal for equal names. The prefix keeps it distinct from every login name. */
+    private static String normalized(String dn) {
+        try {
+            return "dn:" + DN.normalize(dn);
+        } catch (LDAPException invalid) {
+            return "dn:" + dn;
+        }
+    }
+}

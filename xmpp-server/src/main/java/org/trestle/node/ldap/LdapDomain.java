@@ -1,0 +1,198 @@
+package org.trestle.node.ldap;
+
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.accounts.ExternalAccountStore;
+import org.trestle.auth.attempts.LoginRefusal;
+import org.trestle.auth.ldap.LdapClient;
+import org.trestle.auth.ldap.LdapFailure;
+import org.trestle.auth.ldap.LdapOption;
+import org.trestle.auth.ldap.LdapSession;
+import org.trestle.auth.ldap.LdapSettings;
+import org.trestle.auth.ldap.LdapStep;
+import org.trestle.auth.ldap.LdapUser;
+import org.trestle.auth.scram.PasswordVerdict;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.time.Timers;
+import org.trestle.node.shell.ConsoleException;
+
+/** Checks the logins of one domain against its directory, and synchronizes the domain's accounts. Thread-safe; blocks. */
+final class LdapDomain {
+    /** The time that one run may spend on rosters and vCards, so that they do not delay the next check for disabled users. */
+    private static final Duration COPY_TIME_LIMIT = Duration.ofSeconds(15);
+
+    private static final int MAX_LOGIN_ATTEMPTS = 3;
+
+    /** The result of a synchronization. {@code remaining} counts the rosters and vCards that are left for later runs. */
+    record SyncReport(
+            int users,
+            int created,
+            int suspended,
+            int replaced,
+            int remaining,
+            List<String> shadowed,
+            List<String> problems) {}
+
+    private final LdapClient client;
+    private final Cluster cluster;
+    private final Timers timers;
+    private final String domain;
+    private final ExternalAccountStore links;
+    private final LdapAccountWriter writer;
+    private final SharedRosterSync rosters;
+    private final ProfileSync profiles;
+    private final Object syncLock = new Object();
+
+    LdapDomain(LdapSettings settings, Cluster cluster, Accounts accounts, AccountVCards vcards, Timers timers)
+            throws LdapFailure {
+        this.client = new LdapClient(settings, timers::now);
+        this.cluster = cluster;
+        this.timers = timers;
+        this.domain = settings.domain();
+        this.links = new ExternalAccountStore(cluster.tables());
+        this.writer = new LdapAccountWriter(cluster, accounts, domain);
+        this.rosters = new SharedRosterSync(cluster.tables(), domain);
+        this.profiles = new ProfileSync(cluster.tables(), vcards, domain);
+    }
+
+    LdapClient client() {
+        return client;
+    }
+
+    /** Checks a password, and then creates or updates the user's account, which need not wait for a synchronization. */
+    PasswordVerdict logIn(String name, String password, LdapStep.Trace trace) throws LdapFailure, ConsoleException {
+        LdapSession.Login login = client.call(trace, session -> session.logIn(name, password, trace));
+        if (login.refusal() != null) {
+            return PasswordVerdict.refused(login.refusal());
+        }
+        LdapUser user = Objects.requireNonNull(login.user());
+        for (int attempt = 0; attempt <= MAX_LOGIN_ATTEMPTS; attempt++) {
+            ExternalAccountStore.AccountState account = links.read(writer.jid(user));
+            if (account == null) {
+                writer.create(List.of(user));
+            } else if (account.isLocal()) {
+                trace.record(
+                        LdapStep.ACCOUNT,
+                        false,
+                        "a local account has this name and logs in with its own password; \"xmpp ldap sync " + domain
+                                + " --adopt\" links such accounts to the directory");
+                return PasswordVerdict.refused(LoginRefusal.WRONG_PASSWORD);
+            } else if (account.link() != null && !account.link().entryId().equals(user.entryId())) {
+                if (!replace(user)) {
+                    trace.record(
+                            LdapStep.ACCOUNT,
+                            false,
+                            "the account belongs to an earlier entry with this name; \"xmpp ldap status\" shows what to do");
+                    return PasswordVerdict.refused(LoginRefusal.DISABLED);
+                }
+            } else if (!user.link().equals(account.link()) || account.status().suspended()) {
+                writer.update(List.of(new SyncPlan.Update(account, user.link(), false)));
+            } else if (account.status().isBlocked(timers.now())) {
+                trace.record(
+                        LdapStep.ACCOUNT,
+                        false,
+                        "the account is disabled on this server; \"xmpp user enable " + account.jid()
+                                + "\" enables it");
+                return PasswordVerdict.refused(LoginRefusal.DISABLED);
+            } else {
+                trace.record(LdapStep.ACCOUNT, true, account.jid() + " is linked to the entry");
+                return PasswordVerdict.accepted(user.link().passwordVersion());
+            }
+        }
+        throw new ConsoleException("the account " + writer.jid(user) + " is being changed concurrently; try again");
+    }
+
+    /** Replaces the account of a reused name, unless the whole directory shows that the operator has to decide. */
+    private boolean replace(LdapUser user) throws LdapFailure, ConsoleException {
+        Map<String, ExternalAccountStore.AccountState> linked = links.linked(domain);
+        ExternalAccountStore.AccountState former = linked.get(user.name());
+        if (former == null || Objects.requireNonNull(former.link()).entryId().equals(user.entryId())) {
+            return true;
+        }
+        boolean approved = plan(linked, Set.of()).successors.stream()
+                .anyMatch(each ->
+                        each.name().equals(user.name()) && each.entryId().equals(user.entryId()));
+        if (approved) {
+            writer.replace(user, former);
+        }
+        return approved;
+    }
+
+    private SyncPlan plan(Map<String, ExternalAccountStore.AccountState> linked, Set<SyncPlan.Approval> approvals)
+            throws LdapFailure {
+        return new SyncPlan(
+                domain,
+                linked,
+                client.call(LdapStep.Trace.NONE, session -> session.list(linked.keySet())),
+                links,
+                approvals);
+    }
+
+    /** Reads the directory and returns what a synchronization would do to the accounts. */
+    SyncPlan preview() throws LdapFailure {
+        return plan(links.linked(domain), Set.of());
+    }
+
+    /** Makes the accounts agree with the directory. Suspensions come first, because they are urgent. */
+    SyncReport synchronize(Set<SyncPlan.Approval> approvals) throws LdapFailure, ConsoleException {
+        synchronized (syncLock) {
+            LdapAccountWriter.await(cluster.tables().barrier());
+            Map<String, ExternalAccountStore.AccountState> linked = links.linked(domain);
+            SyncPlan plan = plan(linked, approvals);
+            writer.update(plan.updates);
+            writer.endSuspendedSessions();
+            for (LdapUser successor : plan.successors) {
+                writer.replace(successor, Objects.requireNonNull(linked.get(successor.name())));
+            }
+            writer.create(plan.newcomers);
+            List<String> problems = new ArrayList<>(plan.problems);
+            int remaining = copyRostersAndProfiles(plan, problems);
+            int suspended = (int) plan.updates.stream()
+                    .filter(update ->
+                            update.suspended() && !update.account().status().suspended())
+                    .count();
+            return new SyncReport(
+                    plan.active.size(),
+                    plan.newcomers.size(),
+                    suspended,
+                    plan.successors.size(),
+                    remaining,
+                    plan.shadowed,
+                    problems);
+        }
+    }
+
+    private int copyRostersAndProfiles(SyncPlan plan, List<String> problems) throws LdapFailure, ConsoleException {
+        long deadline = timers.nanos() + COPY_TIME_LIMIT.toNanos();
+        BooleanSupplier timeIsUp = () -> timers.nanos() - deadline > 0;
+        Map<String, ExternalAccountStore.AccountState> linked = links.linked(domain);
+        List<LdapUser> users = plan.active.stream()
+                .filter(user -> linked.containsKey(user.name()))
+                .toList();
+        int remaining = 0;
+        if (plan.isReliable()) {
+            boolean wanted = client.settings().get(LdapOption.ROSTER_GROUPS) != null;
+            Map<String, Set<String>> groups =
+                    wanted ? client.call(LdapStep.Trace.NONE, session -> session.rosterGroups(users)) : Map.of();
+            if (wanted && groups.values().stream().allMatch(Set::isEmpty)) {
+                problems.add(
+                        "--roster-groups matches no group with members, so the shared rosters are left as they are; correct the filter, or set it to none to remove them");
+            } else {
+                Map<String, String> displayNames =
+                        users.stream().collect(Collectors.toMap(LdapUser::name, LdapUser::displayName));
+                remaining += rosters.run(linked.keySet(), displayNames, groups, timeIsUp, problems);
+            }
+        }
+        if (client.settings().copiesVCards()) {
+            remaining += client.call(LdapStep.Trace.NONE, session -> profiles.run(session, users, timeIsUp, problems));
+        }
+        return remaining;
+    }
+}
