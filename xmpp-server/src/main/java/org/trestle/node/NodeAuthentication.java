@@ -4,7 +4,6 @@ import io.netty.util.concurrent.DefaultThreadFactory;
 import java.io.IOException;
 import java.security.cert.X509Certificate;
 import java.util.List;
-import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
@@ -26,6 +25,7 @@ import org.trestle.node.pki.PkiException;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.xmpp.LoginMechanisms;
 import org.trestle.xmpp.feature.jitsi.token.TokenMechanisms;
+import org.trestle.xmpp.feature.pubsub.AccountContent;
 import org.trestle.xmpp.server.DeletedNameCleanup;
 
 /** Builds a node's account stores and authentication mechanisms. */
@@ -61,12 +61,8 @@ final class NodeAuthentication {
                 ServedDomains.only(() -> served(settings, config)),
                 cleanup.names());
         operators = new Operators(cluster.tables(), derivation);
-        ldap = new LdapService(
-                cluster,
-                accounts,
-                (account, vcard) -> CompletableFuture.completedFuture(null),
-                timers,
-                runtime.metrics);
+        AccountContent content = new AccountContent(cluster, runtime.store, timers, cleaner);
+        ldap = new LdapService(cluster, accounts, content::mergeVCard, timers, runtime.metrics);
         passwords = new PasswordStore(accounts, operators, ldap);
         callBridges = new TableCallBridges(cluster.tables(), runtime.random, cleanup.names());
         authorities = LoginMechanisms.authorities(options.xmpp().clients());

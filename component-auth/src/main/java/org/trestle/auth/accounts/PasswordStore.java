@@ -7,6 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.scram.Credentials;
 import org.trestle.auth.scram.PasswordVerdict;
 import org.trestle.auth.scram.ScramHash;
+import org.trestle.auth.scram.ScramKey;
 import org.trestle.auth.scram.ScramKeys;
 
 /** The credentials of all accounts: of users by bare JID, and of management accounts by name. */
@@ -50,5 +51,10 @@ public record PasswordStore(Credentials users, Credentials operators, ExternalPa
     @Override
     public @Nullable CompletionStage<PasswordVerdict> verifyExternally(String account, String password) {
         return account.indexOf('@') < 0 ? null : external.verify(account, password);
+    }
+
+    @Override
+    public CompletionStage<Void> addKey(String account, String passwordVersion, ScramKey key) {
+        return of(account).addKey(account, passwordVersion, key);
     }
 }

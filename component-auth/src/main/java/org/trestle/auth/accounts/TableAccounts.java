@@ -21,6 +21,7 @@ import org.trestle.auth.prep.Prepared;
 import org.trestle.auth.scram.Credentials;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.auth.scram.ScramHash;
+import org.trestle.auth.scram.ScramKey;
 import org.trestle.auth.scram.ScramKeys;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Failures;
@@ -282,6 +283,20 @@ public final class TableAccounts implements Accounts, Credentials {
         return link == null || keys(jid) == null
                 ? Credentials.super.passwordVersions(jid)
                 : List.of(link.passwordVersion());
+    }
+
+    @Override
+    public CompletionStage<Void> addKey(String jid, String passwordVersion, ScramKey key) {
+        return withRow(jid, row -> {
+            AccountRow account = AccountRow.decode(row);
+            List<ScramKey> keys = new ArrayList<>(account.keys().all());
+            if (account.keys().of(key.hash()) != null
+                    || keys.stream().noneMatch(each -> each.version().equals(passwordVersion))) {
+                return failed(ErrorCategory.CONFLICT, "the keys of " + jid + " have changed since the login");
+            }
+            keys.add(key);
+            return replace(row, new AccountRow(account.admin(), ScramKeys.from(keys)));
+        });
     }
 
     @Override

@@ -123,7 +123,7 @@ public final class LdapSession {
         Map<String, List<LdapUser>> users = new HashMap<>();
         Filter filter = layout.named(List.of(name));
         requireComplete(searchUsers(filter, users));
-        return withPermissions(users, filter).getOrDefault(name, List.of());
+        return users.isEmpty() ? List.of() : withPermissions(users, filter).getOrDefault(name, List.of());
     }
 
     /**

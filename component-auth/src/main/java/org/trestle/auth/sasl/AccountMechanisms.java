@@ -3,6 +3,7 @@ package org.trestle.auth.sasl;
 import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collection;
 import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -16,7 +17,9 @@ import org.trestle.auth.scram.Decoys;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.auth.scram.PasswordCheck;
 import org.trestle.auth.scram.ScramHash;
+import org.trestle.auth.scram.ScramKeys;
 import org.trestle.auth.scram.ScramServer;
+import org.trestle.auth.scram.ScramUpgrade;
 
 /**
  * The SASL mechanisms for user accounts: EXTERNAL, SCRAM with and without channel binding, and PLAIN. Also offers
@@ -161,6 +164,35 @@ public final class AccountMechanisms implements SaslMechanisms {
     @Override
     public @Nullable FastLogin fast(SaslOffer offer, FastLogin.Parameters parameters) {
         return tokens == null ? null : new FastLogin(tokens, attempts, offer, parameters);
+    }
+
+    @Override
+    public boolean isCurrent(String domain, SaslStep.Success success) {
+        return credentials.passwordVersions(success.username() + "@" + domain).contains(success.passwordVersion());
+    }
+
+    /** An upgrade transfers a password equivalent, so it needs a channel on which PLAIN is allowed. */
+    @Override
+    public List<String> upgradeTasks(SaslOffer offer) {
+        List<ScramHash> missing = STRONGEST_FIRST.stream()
+                .filter(hash -> !offer.mechanisms().contains(hash.mechanism()))
+                .toList();
+        return missing.size() < STRONGEST_FIRST.size() && offer.mechanisms().contains(PLAIN)
+                ? missing.stream().map(ScramUpgrade::taskName).toList()
+                : List.of();
+    }
+
+    @Override
+    public List<ScramUpgrade> upgrades(SaslOffer offer, SaslStep.Success success, Collection<String> requested) {
+        String jid = success.username() + "@" + offer.domain();
+        ScramKeys keys = requested.isEmpty() ? null : credentials.keys(jid);
+        List<String> offered = upgradeTasks(offer);
+        return STRONGEST_FIRST.stream()
+                .filter(hash -> keys != null && keys.of(hash) == null)
+                .filter(hash -> offered.contains(ScramUpgrade.taskName(hash))
+                        && requested.contains(ScramUpgrade.taskName(hash)))
+                .map(hash -> new ScramUpgrade(credentials, jid, success.passwordVersion(), hash, random))
+                .toList();
     }
 
     private String nonce() {

@@ -1,7 +1,9 @@
 package org.trestle.auth.sasl;
 
+import java.util.Collection;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.trestle.auth.scram.ScramUpgrade;
 
 /** The SASL mechanisms of this server (RFC 6120 section 6.3). Thread-safe. */
 public interface SaslMechanisms {
@@ -40,5 +42,20 @@ public interface SaslMechanisms {
     /** Begins the FAST part of a SASL2 login. Returns null if FAST is not supported. */
     default @Nullable FastLogin fast(SaslOffer offer, FastLogin.Parameters parameters) {
         return null;
+    }
+
+    /** Returns whether the password with which a client has authenticated is still valid for its account. */
+    default boolean isCurrent(String domain, SaslStep.Success success) {
+        return false;
+    }
+
+    /** Returns the names of the upgrade tasks (XEP-0480) that accompany an offer. */
+    default List<String> upgradeTasks(SaslOffer offer) {
+        return List.of();
+    }
+
+    /** Returns those of the requested upgrade tasks that the account needs. The client must have proved its password. */
+    default List<ScramUpgrade> upgrades(SaslOffer offer, SaslStep.Success success, Collection<String> requested) {
+        return List.of();
     }
 }

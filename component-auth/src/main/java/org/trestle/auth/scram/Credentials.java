@@ -3,6 +3,7 @@ package org.trestle.auth.scram;
 import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.attempts.LoginRefusal;
@@ -88,4 +89,9 @@ public interface Credentials {
      * @param password the prepared password
      */
     default void addMissingKeys(String jid, String password) {}
+
+    /** Adds a key that the account lacks, unless its password is no longer the one with {@code passwordVersion}. */
+    default CompletionStage<Void> addKey(String jid, String passwordVersion, ScramKey key) {
+        return CompletableFuture.failedFuture(new UnsupportedOperationException("these credentials are read-only"));
+    }
 }

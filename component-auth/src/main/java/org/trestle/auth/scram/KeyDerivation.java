@@ -159,7 +159,10 @@ public final class KeyDerivation implements AutoCloseable {
 
     /** Derives a key as in RFC 5802 section 3, on the calling thread. */
     static ScramKey key(ScramHash hash, String password, byte[] salt, int iterations) {
-        byte[] salted = saltedPassword(hash, password, salt, iterations);
+        return fromSaltedPassword(hash, saltedPassword(hash, password, salt, iterations), salt, iterations);
+    }
+
+    static ScramKey fromSaltedPassword(ScramHash hash, byte[] salted, byte[] salt, int iterations) {
         byte[] storedKey = hash.hash(hash.hmac(salted, CLIENT_KEY));
         return new ScramKey(hash, salt, iterations, storedKey, hash.hmac(salted, SERVER_KEY));
     }

@@ -128,6 +128,7 @@ public final class Features {
                 new FeatureInfo("XEP-0440", "SASL Channel-Binding Type Capability", "1.0.0"),
                 new FeatureInfo("XEP-0474", "SASL SCRAM Downgrade Protection", "0.5.0"),
                 new FeatureInfo("XEP-0478", "Stream Limits Advertisement", "0.2.0"),
+                new FeatureInfo("XEP-0480", "SASL Upgrade Tasks", "0.2.0"),
                 new FeatureInfo("XEP-0484", "Fast Authentication Streamlining Tokens", "0.2.0"));
     }
 }

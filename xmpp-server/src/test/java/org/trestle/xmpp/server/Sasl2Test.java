@@ -19,6 +19,8 @@ import javax.crypto.spec.PBEKeySpec;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.trestle.auth.accounts.AccountTransfer;
+import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.accounts.TableAccounts;
 import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.cert.ClientCertificates;
@@ -27,6 +29,8 @@ import org.trestle.auth.keys.Hmac;
 import org.trestle.auth.sasl.AccountMechanisms;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.scram.KeyDerivation;
+import org.trestle.auth.scram.ScramKey;
+import org.trestle.cluster.api.Cluster;
 
 /** Replays the logins of Conversations and Monal, with SASL2, Bind 2 and FAST, against two complete servers. */
 final class Sasl2Test extends WebServers {
@@ -189,6 +193,43 @@ final class Sasl2Test extends WebServers {
     }
 
     @Test
+    void monalAddsTheKeysThatAnImportedAccountLacks() throws Exception {
+        cluster.withReplication();
+        Accounts accounts = cluster.node(0).accounts;
+        AccountTransfer transfer = accounts.transfer(() -> Cluster.RESOURCE_LIMITS);
+        List<ScramKey> sha1 = transfer.keys("alice@trestle.test").subList(0, 1);
+        accounts.del("alice@trestle.test")
+                .thenCompose(
+                        done -> transfer.create(List.of(new AccountTransfer.Entry("alice@trestle.test", null, sha1))))
+                .toCompletableFuture()
+                .get(90, TimeUnit.SECONDS);
+        String upgrade = "<upgrade xmlns='urn:xmpp:sasl:upgrade:0'>UPGR-SCRAM-SHA-256</upgrade>";
+        String next = "<next xmlns='urn:xmpp:sasl:2' task='UPGR-SCRAM-SHA-256'/>";
+        String hash = "<task-data xmlns='urn:xmpp:sasl:2'><hash xmlns='urn:xmpp:scram-upgrade:0'>%s</hash></task-data>";
+        String earlier = scram(connect(0), AGENT + REQUEST_TOKEN);
+        connect(0).send(token(earlier, AGENT + upgrade)).until(SUCCESS);
+
+        Wire phone = connect(0);
+        assertContains(scram(phone, upgrade), "<additional-data>", "<task>UPGR-SCRAM-SHA-256</task>");
+        phone.send(next + hash.formatted("c2hvcnQ=")).until("<malformed-request");
+        scram(phone, upgrade + AGENT + BIND);
+        byte[] salt = Base64.getDecoder()
+                .decode(phone.send(next)
+                        .until("iterations='4096'>([^<]+)</salt>")
+                        .group(1));
+        byte[] salted = SecretKeyFactory.getInstance("PBKDF2WithHmacSHA256")
+                .generateSecret(new PBEKeySpec("secret".toCharArray(), salt, 4096, 256))
+                .getEncoded();
+        assertContains(
+                phone.send(hash.formatted(Base64.getEncoder().encodeToString(salted)))
+                        .until(SUCCESS)
+                        .group(),
+                "<bound ");
+        assertTrue(KeyDerivation.matchesNow(transfer.keys("alice@trestle.test").get(1), "secret"));
+        connect(1).send(token(earlier, AGENT)).until(SUCCESS);
+    }
+
+    @Test
     void invalidRequestsAreRefused() throws Exception {
         cluster.withReplication();
         Wire wire = connect(0);
@@ -246,7 +287,7 @@ final class Sasl2Test extends WebServers {
         return wire;
     }
 
-    /** Logs in as Alice with SCRAM-SHA-1, and returns the success element. */
+    /** Logs in as Alice with SCRAM-SHA-1, and returns the success or continue element. */
     private static String scram(Wire wire, String inline) throws Exception {
         String first = "n=alice,r=nonce";
         String encoded = wire.send(authenticate("SCRAM-SHA-1", "n,," + first, inline))
@@ -271,7 +312,7 @@ final class Sasl2Test extends WebServers {
         }
         return wire.send("<response xmlns='urn:xmpp:sasl:2'>"
                         + base64(last + ",p=" + Base64.getEncoder().encodeToString(proof)) + "</response>")
-                .until(SUCCESS)
+                .until("<(success|continue) .*?</\\1>")
                 .group();
     }
 

@@ -113,6 +113,12 @@ final class ClientNegotiation {
 
     void authenticated(SaslStep.Success success) {
         account = BareJid.of(success.username(), domain());
+        // A directory login can itself delete the account of a previous owner of the name. Such a deletion does not
+        // concern a client whose password belongs to the account that exists now.
+        long deletions = host.accountDeletions();
+        if (host.isDeletedSince(account, deletionsSeen) && host.mechanisms().isCurrent(domain(), success)) {
+            deletionsSeen = deletions;
+        }
         phase = Phase.UNBOUND;
         stream.authenticated(success.until(), success.byToken());
         stream.largestStanza(host.maxStanzaBytes(account));

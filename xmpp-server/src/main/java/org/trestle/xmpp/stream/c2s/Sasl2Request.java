@@ -14,8 +14,14 @@ record Sasl2Request(Element element) {
     static final String BIND = "urn:xmpp:bind:0";
     static final String FAST = "urn:xmpp:fast:0";
 
+    private static final String UPGRADE = "urn:xmpp:sasl:upgrade:0";
+
     /** Returns the stream feature. */
-    static Element advertisement(List<String> mechanisms, List<String> fastMechanisms, List<String> bindFeatures) {
+    static Element advertisement(
+            List<String> mechanisms,
+            List<String> fastMechanisms,
+            List<String> bindFeatures,
+            List<String> upgradeTasks) {
         Element.Builder features = Element.of("inline", BIND);
         Stream.concat(Stream.of(Namespaces.STREAM_MANAGEMENT), bindFeatures.stream())
                 .forEach(name -> features.child(
@@ -30,6 +36,8 @@ record Sasl2Request(Element element) {
         }
         Element.Builder authentication = Element.of("authentication", NAMESPACE);
         mechanisms.forEach(name -> authentication.child("mechanism", name));
+        upgradeTasks.forEach(name ->
+                authentication.child(Element.of("upgrade", UPGRADE).text(name).build()));
         return authentication.child(inline.build()).build();
     }
 
@@ -46,6 +54,14 @@ record Sasl2Request(Element element) {
     @Nullable
     Element bind() {
         return element.child("bind", BIND);
+    }
+
+    /** Returns the names of the upgrade tasks that the client is willing to perform (XEP-0480). */
+    List<String> upgradeTasks() {
+        return element.children().stream()
+                .filter(child -> child.is("upgrade", UPGRADE))
+                .map(child -> child.text().strip())
+                .toList();
     }
 
     /** Returns the ID of the client installation, or null if the client has sent none. */

@@ -13,6 +13,7 @@ import org.trestle.auth.sasl.FastLogin;
 import org.trestle.auth.sasl.SaslExchange;
 import org.trestle.auth.sasl.SaslOffer;
 import org.trestle.auth.sasl.SaslStep;
+import org.trestle.auth.scram.ScramUpgrade;
 import org.trestle.xmpp.stream.StreamCore;
 import org.trestle.xmpp.stream.StreamCounters.Event;
 import org.trestle.xmpp.stream.StreamError;
@@ -48,6 +49,7 @@ final class SaslFeature implements StreamFeature {
     private @Nullable Sasl2Request request;
 
     private @Nullable FastLogin fast;
+    private @Nullable UpgradeTasks upgrades;
     private @Nullable SaslExchange exchange;
     private int failures;
     private int declined;
@@ -84,7 +86,10 @@ final class SaslFeature implements StreamFeature {
         inline = offer.mechanisms().isEmpty() ? null : host.inlineSessions();
         if (inline != null) {
             features.add(Sasl2Request.advertisement(
-                    offer.mechanisms(), host.mechanisms().fastMechanisms(offer), inline.bindFeatures()));
+                    offer.mechanisms(),
+                    host.mechanisms().fastMechanisms(offer),
+                    inline.bindFeatures(),
+                    host.mechanisms().upgradeTasks(offer)));
         }
         if (offer.bindingTypes().isEmpty()) {
             return features;
@@ -106,7 +111,7 @@ final class SaslFeature implements StreamFeature {
         }
         String namespace = child.tag().namespace();
         boolean sasl2 = namespace.equals(Sasl2Request.NAMESPACE);
-        if (exchange != null && sasl2 != isSasl2()) {
+        if ((exchange != null || upgrades != null) && sasl2 != isSasl2()) {
             // XEP-0388 2.4 allows no other traffic during an exchange.
             stream.close(StreamError.of(Condition.POLICY_VIOLATION, "an authentication exchange is in progress"));
             return true;
@@ -133,6 +138,12 @@ final class SaslFeature implements StreamFeature {
     }
 
     private void handle(Element element, SaslOffer offer) {
+        if (upgrades != null && !element.name().equals("abort")) {
+            if (!upgrades.handle(element)) {
+                refuse(LoginRefusal.MALFORMED, "expected the next step of the upgrade task");
+            }
+            return;
+        }
         String first = isSasl2() ? "authenticate" : "auth";
         if (element.name().equals(first)) {
             auth(element, offer);
@@ -198,7 +209,7 @@ final class SaslFeature implements StreamFeature {
     }
 
     /** Decodes strictly (RFC 6120 6.4.2): whitespace is invalid, and a single {@code =} means empty data. */
-    private static byte @Nullable [] decode(String text) {
+    static byte @Nullable [] decode(String text) {
         if (text.isEmpty() || text.equals("=")) {
             return NONE;
         }
@@ -221,8 +232,8 @@ final class SaslFeature implements StreamFeature {
         } else if (step instanceof SaslStep.Success success) {
             exchange = null;
             open = null;
-            if (request != null && inline != null) {
-                finishSasl2(success, request, inline);
+            if (request != null && inline != null && offer != null) {
+                upgradeKeys(success, offer, request, inline);
                 return;
             }
             String data = Base64.getEncoder().encodeToString(success.data());
@@ -241,12 +252,28 @@ final class SaslFeature implements StreamFeature {
         }
     }
 
+    /** Runs the requested upgrade tasks. Only SCRAM qualifies: a token must not set keys, and PLAIN adds them by itself. */
+    private void upgradeKeys(
+            SaslStep.Success success, SaslOffer offer, Sasl2Request inlineRequests, InlineSessions sessions) {
+        List<ScramUpgrade> tasks = mechanism.startsWith("SCRAM-")
+                ? host.mechanisms().upgrades(offer, success, inlineRequests.upgradeTasks())
+                : List.of();
+        if (tasks.isEmpty()) {
+            finishSasl2(success, inlineRequests, sessions);
+            return;
+        }
+        SaslStep.Success withoutData = SaslStep.Success.byPassword(NONE, success.username(), success.passwordVersion());
+        upgrades = new UpgradeTasks(stream, tasks, () -> finishSasl2(withoutData, inlineRequests, sessions));
+        upgrades.proposeNext(success.data());
+    }
+
     /** Commits the client's FAST tokens, and then processes its inline requests. */
     private void finishSasl2(SaslStep.Success success, Sasl2Request inlineRequests, InlineSessions sessions) {
         CompletionStage<Optional<FastToken>> issued =
                 fast == null ? CompletableFuture.completedFuture(Optional.empty()) : fast.finish(success);
         request = null;
         fast = null;
+        upgrades = null;
         stream.await(issued, (token, failure) -> {
             if (stream.hasEnded()) {
                 return;
@@ -316,6 +343,7 @@ final class SaslFeature implements StreamFeature {
      */
     private void refuse(SaslStep.Failure failed, @Nullable StreamError last) {
         exchange = null;
+        upgrades = null;
         if (failed.cause().isFailedLogin()) {
             failures++;
         } else {

@@ -2,6 +2,7 @@ package org.trestle.xmpp.feature.jitsi.token;
 
 import java.time.InstantSource;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
@@ -14,6 +15,7 @@ import org.trestle.auth.sasl.SaslExchange;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.sasl.SaslOffer;
 import org.trestle.auth.sasl.SaslStep;
+import org.trestle.auth.scram.ScramUpgrade;
 import org.trestle.cluster.api.Tables;
 
 /**
@@ -81,5 +83,20 @@ public final class TokenMechanisms implements SaslMechanisms {
     @Override
     public @Nullable FastLogin fast(SaslOffer offer, FastLogin.Parameters parameters) {
         return others.fast(offer, parameters);
+    }
+
+    @Override
+    public boolean isCurrent(String domain, SaslStep.Success success) {
+        return others.isCurrent(domain, success);
+    }
+
+    @Override
+    public List<String> upgradeTasks(SaslOffer offer) {
+        return others.upgradeTasks(offer);
+    }
+
+    @Override
+    public List<ScramUpgrade> upgrades(SaslOffer offer, SaslStep.Success success, Collection<String> requested) {
+        return others.upgrades(offer, success, requested);
     }
 }

@@ -1,0 +1,50 @@
+package org.trestle.auth.scram;
+
+import java.security.SecureRandom;
+import java.util.concurrent.CompletionStage;
+import org.jspecify.annotations.Nullable;
+
+/** One upgrade task (XEP-0480 3), in which a client computes a key that its account lacks from the password. */
+public final class ScramUpgrade {
+    private final Credentials credentials;
+    private final String jid;
+    private final String passwordVersion;
+    private final ScramHash hash;
+    private final byte[] salt = new byte[KeyDerivation.SALT_OCTETS];
+
+    /** @param passwordVersion identifies the password that the client has proved */
+    public ScramUpgrade(
+            Credentials credentials, String jid, String passwordVersion, ScramHash hash, SecureRandom random) {
+        this.credentials = credentials;
+        this.jid = jid;
+        this.passwordVersion = passwordVersion;
+        this.hash = hash;
+        random.nextBytes(salt);
+    }
+
+    public static String taskName(ScramHash hash) {
+        return "UPGR-" + hash.mechanism();
+    }
+
+    public String name() {
+        return taskName(hash);
+    }
+
+    public byte[] salt() {
+        return salt.clone();
+    }
+
+    public int iterations() {
+        return KeyDerivation.ITERATIONS;
+    }
+
+    /** Stores the key for the client's {@code SaltedPassword}. Returns null if that has the wrong length. */
+    public @Nullable CompletionStage<Void> store(byte[] saltedPassword) {
+        return saltedPassword.length == hash.octets()
+                ? credentials.addKey(
+                        jid,
+                        passwordVersion,
+                        KeyDerivation.fromSaltedPassword(hash, saltedPassword, salt, iterations()))
+                : null;
+    }
+}
