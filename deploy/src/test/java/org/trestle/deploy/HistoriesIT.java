@@ -27,6 +27,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.trestle.deploy.bridge.ArchiveReader;
 import org.trestle.deploy.bridge.OperatorWrites;
 import org.trestle.deploy.bridge.RoamingUser;
 import org.trestle.deploy.bridge.RoomVisitor;
@@ -55,6 +56,7 @@ final class HistoriesIT {
     private static final String DEFAULTS = "trestle.cluster { election = " + 3 * LEASE_MILLIS / 20 + " ms, lease = "
             + LEASE_MILLIS + " ms, submit = " + 5 * LEASE_MILLIS / 2 + " ms }";
 
+    private static final List<String> USERS = List.of("alice", "bob", "carol");
     private static final long PRESENCE_MILLIS = 300;
     private static final String ROOM = "talk@conference." + TestCluster.DOMAIN;
     private static final Pattern SELF = Pattern.compile("\"self\":\"(\\w+)\"");
@@ -119,7 +121,7 @@ final class HistoriesIT {
 
     private Rollback populate(TestCluster cluster) {
         Map<String, String> passwords = new LinkedHashMap<>();
-        for (String name : List.of("alice", "bob", "carol")) {
+        for (String name : USERS) {
             cluster.addUser(name, "password of " + name);
             passwords.put(name + "@" + TestCluster.DOMAIN, "password of " + name);
         }
@@ -152,11 +154,11 @@ final class HistoriesIT {
     @Test
     @Timeout(value = 1, unit = TimeUnit.DAYS)
     void everyRuleHolds() throws Exception {
-        AssertionError unfinished = null;
+        Throwable unfinished = null;
         try {
             record();
-        } catch (AssertionError timedOut) {
-            unfinished = timedOut; // The history up to this point may show the reason.
+        } catch (AssertionError | IllegalStateException failed) {
+            unfinished = failed; // The history up to this point may show the reason.
         }
         history.close();
 
@@ -193,17 +195,36 @@ final class HistoriesIT {
         awaitClients();
         Await.untilTrue(Await.TIMEOUT, () -> "the last messages are delivered", userTraffic::isDelivered);
         writes.readAll();
+        readArchives();
+    }
+
+    /** Reads the archives of the three users and of the room through every node. */
+    private void readArchives() throws InterruptedException {
+        for (NodeProcess node : scene.cluster().nodes()) {
+            InetSocketAddress address = new InetSocketAddress(node.address(), node.clientPort());
+            for (String name : USERS) {
+                String account = name + "@" + TestCluster.DOMAIN;
+                try (ArchiveReader reader =
+                        new ArchiveReader(account, "password of " + name, address, node.name(), history)) {
+                    reader.read(account);
+                    if (name.equals(USERS.get(0))) {
+                        reader.read(ROOM);
+                    }
+                }
+            }
+        }
     }
 
     private String report(HistoryVerdict verdict) {
         return """
-                # Histories
+                # %s
 
                 `deploy/histories --cycles %d --seed %d --faults %s`, %s, Java %s, %d processors.
 
                 Three nodes run with a heap of 192 MiB and the default timing, each in its own network namespace. One fault follows another.
                 Meanwhile three users send messages to each other and to a room every %d ms and resume their sessions on other nodes, a fourth
                 logs in again while its previous client is still connected, two more join and leave the room, and an operator changes settings.
+                Finally, the archives of the three users and of the room are read through every node. %s
                 A checker then compares the recorded history with the [delivery guarantee](../explanation/failover.md#delivery-guarantee).
 
                 %s
@@ -216,6 +237,7 @@ final class HistoriesIT {
                 | fault | a node … |
                 |---|---|
                 %s""".formatted(
+                        FAULTS.equals("kill") ? "Archives after repeated crashes" : "Histories",
                         CYCLES,
                         seed,
                         FAULTS,
@@ -223,6 +245,7 @@ final class HistoriesIT {
                         Runtime.version(),
                         Runtime.getRuntime().availableProcessors(),
                         EVERY_MILLIS,
+                        verdict.archiveSummary(),
                         verdict.ruleTable(),
                         verdict.exceptionTable(),
                         verdict.table(),

@@ -80,7 +80,12 @@ final class HistoryRecorder implements SampleClient.Listener {
                     id,
                     String.valueOf(message.stanzaId()));
         } else if (!message.body().isEmpty()) {
-            write(person, message.isDelayed() ? EventType.GETS_LATE : EventType.GETS, name(from), id);
+            write(
+                    person,
+                    message.isDelayed() ? EventType.GETS_LATE : EventType.GETS,
+                    name(from),
+                    id,
+                    String.valueOf(message.stanzaId()));
         }
         next.message(person, message);
     }

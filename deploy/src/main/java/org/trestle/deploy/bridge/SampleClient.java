@@ -64,6 +64,9 @@ final class SampleClient {
 
         /** The server has answered a ping that was created at {@code askedNanos}. */
         default void answered(SampleClient person, long askedNanos) {}
+
+        /** Called for the response to a {@linkplain SampleClient#request request}. */
+        default void response(SampleClient person, ReceivedStanza iq) {}
     }
 
     /** An unacknowledged stanza. {@code to} and {@code id} are set only for a message. */
@@ -74,6 +77,7 @@ final class SampleClient {
     }
 
     private final String account;
+    private final String resource;
     private final String password;
     private final @Nullable String room;
     private final List<InetSocketAddress> nodes;
@@ -105,7 +109,20 @@ final class SampleClient {
             SSLSocketFactory tls,
             ScheduledExecutorService timer,
             Listener listener) {
+        this(account, "call", password, room, nodes, tls, timer, listener);
+    }
+
+    SampleClient(
+            String account,
+            String resource,
+            String password,
+            @Nullable String room,
+            List<InetSocketAddress> nodes,
+            SSLSocketFactory tls,
+            ScheduledExecutorService timer,
+            Listener listener) {
         this.account = account;
+        this.resource = resource;
         this.password = password;
         this.room = room;
         this.nodes = List.copyOf(nodes);
@@ -120,7 +137,7 @@ final class SampleClient {
 
     /** Returns the full JID. */
     String jid() {
-        return account + "/call";
+        return account + "/" + resource;
     }
 
     private String domain() {
@@ -278,8 +295,8 @@ final class SampleClient {
     private void startSession(Socket connection, XMLStreamReader in) throws IOException, XMLStreamException {
         write(
                 connection,
-                "<iq type='set' id='bind'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'><resource>call</resource></bind></iq>"
-                        + "<enable xmlns='" + MANAGEMENT + "' resume='true'/>");
+                "<iq type='set' id='bind'><bind xmlns='urn:ietf:params:xml:ns:xmpp-bind'><resource>" + resource
+                        + "</resource></bind></iq>" + "<enable xmlns='" + MANAGEMENT + "' resume='true'/>");
         if (!"result".equals(next(in).attribute("type"))) {
             throw new IOException("the node refused to bind a resource");
         }
@@ -347,6 +364,8 @@ final class SampleClient {
             send("<iq type='result' id='" + id + "' to='" + from + "'/>");
         } else if (stanza.name().equals("iq") && id.startsWith(PING)) {
             listener.answered(this, Long.parseLong(id.substring(PING.length())));
+        } else if (stanza.name().equals("iq")) {
+            listener.response(this, stanza);
         }
     }
 
@@ -377,6 +396,11 @@ final class SampleClient {
             send("<iq type='get' id='" + PING + System.nanoTime() + "' to='" + domain()
                     + "'><ping xmlns='urn:xmpp:ping'/></iq>");
         }
+    }
+
+    /** Sends an IQ request. */
+    void request(String iq) {
+        send(iq);
     }
 
     /** Joins a room, or changes the presence there. */

@@ -27,7 +27,7 @@ public record HistoryEvent(long line, long micros, String actor, String node, Ev
         SENDS,
         /** The server has acknowledged a message. Arguments: recipient, message number. */
         ACKED,
-        /** A client receives a direct message. Arguments: sender, message number. */
+        /** A client receives a direct message. Arguments: sender, message number, stanza ID (XEP-0359). */
         GETS,
         /** Like {@link #GETS}, but with a delay stamp (XEP-0203) because the message was stored or rerouted. */
         GETS_LATE,
@@ -47,6 +47,10 @@ public record HistoryEvent(long line, long micros, String actor, String node, Ev
         SEES_LEAVE,
         /** The server has answered a ping. Argument: the time at which the ping was sent. */
         ANSWERED,
+        /** A node lists the next message in the actor's archive. Arguments: sender, recipient, message number, archive ID. */
+        ARCHIVED,
+        /** A node has listed the actor's whole archive. */
+        ARCHIVE_ENDS,
         /** The operator adds a value. Argument: its number. */
         WRITES,
         /** A write was acknowledged. Argument: the number of the value. */

@@ -13,6 +13,7 @@ public final class HistoryVerdict {
     private final NoLossRule lost = new NoLossRule(failures);
     private final SessionSurvivalRule sessions = new SessionSurvivalRule(failures);
     private final NoDuplicatesRule duplicates = new NoDuplicatesRule();
+    private final ArchiveRule archives = new ArchiveRule();
     private final List<HistoryRule> rules = List.of(
             lost,
             duplicates,
@@ -22,7 +23,8 @@ public final class HistoryVerdict {
             new RoomConsistencyRule(),
             new RoomAccessRule(),
             new FencingRule(),
-            new DurabilityRule());
+            new DurabilityRule(),
+            archives);
     private final FaultStatistics tally = new FaultStatistics();
     private long lines;
 
@@ -77,6 +79,11 @@ public final class HistoryVerdict {
                 """, sessions.exempted(), lost.exempted(), duplicates.exempted());
     }
 
+    /** Returns a sentence that states how many archives and records were checked. */
+    public String archiveSummary() {
+        return archives.summary();
+    }
+
     /** Returns a Markdown table of the faults and their effect on users. */
     public String table() {
         return tally.table();
@@ -104,6 +111,6 @@ public final class HistoryVerdict {
                                 text.append(String.format(Locale.ROOT, "        %8d  %s%n", line.line(), line)));
             });
         }
-        return text + exceptionTable() + lines + " lines\n";
+        return text + exceptionTable() + archiveSummary() + "\n" + lines + " lines\n";
     }
 }

@@ -9,6 +9,7 @@ record MessageKey(String from, String to, String number) {
             case SENDS, ACKED, RETURNED -> new MessageKey(event.actor(), event.argument(0), event.argument(1));
             case GETS, GETS_LATE -> new MessageKey(event.argument(0), event.actor(), event.argument(1));
             case HEARS, READS_UP -> new MessageKey(event.argument(1), event.argument(0), event.argument(2));
+            case ARCHIVED -> new MessageKey(event.argument(0), event.argument(1), event.argument(2));
             default -> throw new IllegalArgumentException(event + " is not a message event");
         };
     }

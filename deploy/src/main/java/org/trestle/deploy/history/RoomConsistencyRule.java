@@ -1,14 +1,22 @@
 package org.trestle.deploy.history;
 
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.regex.Pattern;
 
-/** All occupants of a room receive the same messages, in the same order and without gaps. */
+/**
+ * All occupants of a room receive the same messages, in the same order and without gaps. The order of reference is that
+ * of the room's archive, which is read at the end of a history, so the events are checked only then.
+ */
 final class RoomConsistencyRule extends HistoryRule {
+
+    private static final Pattern LOG_INDEX = Pattern.compile("[0-9a-z]{1,12}");
 
     /** The messages that one client has received in one room since it joined. */
     private static final class Presence {
@@ -37,16 +45,34 @@ final class RoomConsistencyRule extends HistoryRule {
 
     private final Map<OccupantKey, Presence> present = new LinkedHashMap<>();
 
+    private final List<HistoryEvent> events = new ArrayList<>();
+
+    /** The position of each stanza ID in the first listing that contains it. */
+    private final Map<String, Long> archivePositions = new HashMap<>();
+
     RoomConsistencyRule() {
         super("all occupants receive the same room messages, in one order and without gaps");
     }
 
-    private static long position(HistoryEvent event) {
-        return Long.parseLong(event.argument(3), Character.MAX_RADIX);
+    /** Returns 0 if the position is unknown. In a room without an archive, a stanza ID is a log index. */
+    private long position(HistoryEvent event) {
+        String id = event.argument(3);
+        if (LOG_INDEX.matcher(id).matches()) {
+            return Long.parseLong(id, Character.MAX_RADIX);
+        }
+        return archivePositions.getOrDefault(id, 0L);
     }
 
     @Override
     void accept(HistoryEvent event) {
+        switch (event.type()) {
+            case BINDS, LEAVES, JOINS, HEARS -> events.add(event);
+            case ARCHIVED -> archivePositions.putIfAbsent(event.argument(3), event.line());
+            default -> {}
+        }
+    }
+
+    private void check(HistoryEvent event) {
         switch (event.type()) {
             case BINDS -> {
                 present.entrySet().removeIf(each -> {
@@ -81,6 +107,10 @@ final class RoomConsistencyRule extends HistoryRule {
     }
 
     private void receive(HistoryEvent event) {
+        if (position(event) == 0) {
+            reportViolation(event.actor() + " received a room message whose ID is in no archive that was read", event);
+            return;
+        }
         String room = event.argument(0);
         HistoryEvent known =
                 firstDeliveries.computeIfAbsent(room, first -> new TreeMap<>()).putIfAbsent(position(event), event);
@@ -126,6 +156,7 @@ final class RoomConsistencyRule extends HistoryRule {
 
     @Override
     void end() {
+        events.forEach(this::check);
         present.forEach((occupant, presence) -> checkGaps(occupant.room(), presence, true));
     }
 }
