@@ -12,12 +12,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.trestle.cluster.api.RecordHead;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.Setting;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
+import org.trestle.xmpp.stream.StreamError;
 
 /** Tests the delivery of archived messages from the log: their order, calls, and failovers. */
 final class ArchiveDeliveryTest extends ArchiveFixture {
@@ -153,6 +155,18 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
 
         Peer again = cluster.node(2).client("bob", "b").available(0);
         assertEquals(List.of(idBy(BOB, again.expectMessage("late"))), archivedIds(again));
+    }
+
+    @Test
+    void aNodeThatSkipsLogEntriesMakesItsUsersLogInAgain() throws Exception {
+        alice.chat(bob.jid, "first");
+        bob.expectMessage("first");
+        TestCluster.Node node = cluster.node(1);
+        Peer withoutArchive = node.client("visitor", "v");
+        node.records.headReplaced(RecordHead.of(node.tables.get(RecordHead.TABLE, RecordHead.KEY)));
+        assertEquals(StreamError.Condition.RESET, bob.ended().condition());
+        withoutArchive.expectNothing();
+        alice.expectNothing();
     }
 
     @Test

@@ -35,6 +35,15 @@ final class MessageCostTest extends ReplicatedClusterFixture {
     }
 
     @Test
+    void anArchivedChatMessageIsOneCommandAndIsReplicatedOnce() throws Exception {
+        for (Peer user : List.of(alice, bob)) {
+            ArchiveFixture.await(
+                    cluster.node(0).accounts.add(user.jid.bare().toString(), "a password that is good", false));
+        }
+        assertCost(1, SENDER_FRAMES + 1, List.of(bob), () -> alice.chat(bob.jid, "hello"));
+    }
+
+    @Test
     void aRoomMessageIsOneCommandAndOneFramePerRecipientLoop() throws Exception {
         List<Peer> occupants = meeting();
         assertCost(

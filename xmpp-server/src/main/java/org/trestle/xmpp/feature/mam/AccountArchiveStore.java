@@ -6,15 +6,18 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
 import org.trestle.store.ArchiveEntry;
@@ -45,6 +48,9 @@ final class AccountArchiveStore implements AutoCloseable {
     private static final int MAX_CLEANUP_ROWS = 5_000;
     private static final int ROWS_PER_CHANGE = 200;
 
+    /** The row of a stream from another server is kept for this many cleanup intervals after its last message. */
+    private static final int STREAM_RETENTION_INTERVALS = 20;
+
     private final FeatureServices services;
     private final StoredMessages storedMessages;
     private final Tables tables;
@@ -55,6 +61,10 @@ final class AccountArchiveStore implements AutoCloseable {
     /** The offline copies that are being committed separately, by the log index of their messages. */
     private final Map<Long, CompletionStage<?>> lateCopies = new ConcurrentHashMap<>();
 
+    /** The applied log index at each of the recent cleanups, oldest first. Only the cleanup task uses it. */
+    private final Queue<Long> recentIndexes = new ConcurrentLinkedQueue<>();
+
+    private volatile long oldIndex;
     private volatile Timers.@Nullable Timer timer;
     private volatile boolean closed;
 
@@ -63,7 +73,7 @@ final class AccountArchiveStore implements AutoCloseable {
         this.storedMessages = storedMessages;
         this.tables = services.cluster().tables();
         this.cleanup = new TaskMonitor("archive-senders", services.registry());
-        cleanUpLater(CLEANUP_INTERVAL);
+        cleanUpLater(CLEANUP_INTERVAL, this::cleanUp);
     }
 
     /** Returns whether this process has submitted the command of a notice. */
@@ -106,6 +116,8 @@ final class AccountArchiveStore implements AutoCloseable {
         if (sender instanceof ClientSession session && session.isResumable()) {
             SenderSequences.requireNew(
                     change, session.address(), session.id(), SenderSequences.ACCOUNTS, session.sequenceNumber());
+        } else if (sender.priority() == Priority.ANONYMOUS && sender.isResumable()) {
+            SenderSequences.requireNewOnStream(change, sender.sequenceId(), sender.sequenceNumber());
         }
         Change built = change.build();
         Runnable afterCommit = release;
@@ -187,21 +199,30 @@ final class AccountArchiveStore implements AutoCloseable {
         }
     }
 
-    private void cleanUpLater(Duration delay) {
+    private void cleanUpLater(Duration delay, Runnable task) {
         if (!closed) {
-            timer = services.timers().after(delay, this::deleteEndedSenders);
+            timer = services.timers().after(delay, task);
         }
+    }
+
+    private void cleanUp() {
+        recentIndexes.add(services.cluster().directory().appliedIndex());
+        if (recentIndexes.size() > STREAM_RETENTION_INTERVALS) {
+            oldIndex = recentIndexes.remove();
+        }
+        deleteEndedSenders();
     }
 
     /** Deletes the sequence numbers of sessions that have ended. Only the leader does this. */
     private void deleteEndedSenders() {
         if (tables.size(SENDERS) == 0 || services.cluster().status().role() != NodeRole.LEADER) {
-            cleanUpLater(CLEANUP_INTERVAL);
+            cleanUpLater(CLEANUP_INTERVAL, this::cleanUp);
             return;
         }
         List<String> ended = tables.rows(SENDERS).stream()
+                .filter(row ->
+                        SenderSequences.isObsolete(row, services.cluster().directory(), oldIndex))
                 .map(Row::key)
-                .filter(key -> SenderSequences.hasEnded(key, services.cluster().directory()))
                 .limit(MAX_CLEANUP_ROWS)
                 .toList();
         for (int from = 0; from < ended.size(); from += ROWS_PER_CHANGE) {
@@ -210,7 +231,11 @@ final class AccountArchiveStore implements AutoCloseable {
                     .forEach(key -> change.delete(SENDERS, key));
             cleanup.watch(tables.commit(change.build()));
         }
-        cleanUpLater(ended.size() == MAX_CLEANUP_ROWS ? Duration.ofSeconds(1) : CLEANUP_INTERVAL);
+        if (ended.size() == MAX_CLEANUP_ROWS) {
+            cleanUpLater(Duration.ofSeconds(1), this::deleteEndedSenders);
+        } else {
+            cleanUpLater(CLEANUP_INTERVAL, this::cleanUp);
+        }
     }
 
     @Override

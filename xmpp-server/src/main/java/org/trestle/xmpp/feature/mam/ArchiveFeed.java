@@ -3,6 +3,8 @@ package org.trestle.xmpp.feature.mam;
 import io.micrometer.core.instrument.Counter;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.store.AppliedOperation;
 import org.trestle.store.ArchiveEntry;
@@ -10,15 +12,23 @@ import org.trestle.store.StoreListener;
 import org.trestle.store.StoreOperation;
 import org.trestle.xmpp.archive.ArchiveIds;
 import org.trestle.xmpp.archive.ArchivePayload;
+import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.LogMessage;
 import org.trestle.xmpp.route.RouteHooks;
+import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stream.StreamError;
 
 /** Passes each archived message from the log to the router. It runs on the apply thread of every node. */
 final class ArchiveFeed implements StoreListener {
+    private static final StreamError SKIPPED = StreamError.of(
+            StreamError.Condition.RESET,
+            "this node fell behind and skipped messages; log in again and read the archive");
+
     private final FeatureContext context;
     private final AccountArchiveStore store;
     private final Counter archived;
@@ -48,6 +58,37 @@ final class ArchiveFeed implements StoreListener {
         if (applied.isSubmittedHere()) {
             complete(applied, received);
         }
+    }
+
+    /**
+     * Ends the sessions that may have missed messages, because this node has installed a snapshot in place of their log
+     * entries. Their clients would otherwise continue after a later ID, and never fetch those messages.
+     */
+    @Override
+    public void skipped() {
+        for (Endpoint endpoint : context.services().endpoints().all()) {
+            if (endpoint instanceof ClientSession session) {
+                session.runLater(() -> {
+                    if (isServedHere(session)
+                            && context.storedMessages()
+                                    .hasArchive(session.address().bareJid())) {
+                        session.close(SKIPPED);
+                    }
+                });
+            }
+        }
+    }
+
+    /** A session that has failed over in the meantime got the messages on another node, and must not be ended. */
+    private boolean isServedHere(ClientSession session) {
+        Cluster cluster = context.services().cluster();
+        FullJid jid = session.address();
+        Binding binding = cluster.directory().binding(jid.bareJid().toString(), jid.resource());
+        return binding != null
+                && binding.session().equals(session.id())
+                && binding.node().equals(cluster.self())
+                && !binding.waiting()
+                && !session.isSuperseded();
     }
 
     /** Does the work that only one node may do for a message. */
