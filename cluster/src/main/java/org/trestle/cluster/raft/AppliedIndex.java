@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
+import java.util.concurrent.Executor;
 
 /**
  * Tracks the Raft index that the local state machine has applied, and the tasks that wait for a later index.
@@ -21,17 +22,17 @@ final class AppliedIndex {
     }
 
     /**
-     * Runs {@code task} once the entry at {@code targetIndex} is applied: immediately if it already is, otherwise on the
-     * apply thread.
+     * Runs {@code task} once the entry at {@code targetIndex} is applied. The apply thread runs it directly after that
+     * entry, or is given it through {@code applyThread} if the entry is applied already.
      */
-    void await(long targetIndex, Runnable task) {
+    void await(long targetIndex, Runnable task, Executor applyThread) {
         synchronized (lock) {
             if (index < targetIndex) {
                 waiters.add(new Waiter(targetIndex, task));
                 return;
             }
         }
-        task.run();
+        applyThread.execute(task);
     }
 
     void advance(long applied) {

@@ -129,6 +129,7 @@ final class AtomixLog implements ReplicatedLog {
                 raft,
                 new RaftHandler.Dependencies(
                         appends,
+                        commitNotifier,
                         preVotes,
                         leadershipTransfer,
                         maintenance.heartbeats(),
@@ -253,7 +254,7 @@ final class AtomixLog implements ReplicatedLog {
             return CompletableFuture.failedFuture(unreadable);
         }
         return handler.serve(MemberIds.member(from), message)
-                .thenApply(answer -> RaftCodec.encode(answer.message(), answer.first(), answer.second()));
+                .thenApply(answer -> RaftCodec.encode(answer, message.second() == RaftCodec.READS_COMPACT));
     }
 
     /** Starts an election because the leader is gone. Runs on the Raft thread. */

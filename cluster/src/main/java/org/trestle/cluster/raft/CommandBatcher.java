@@ -200,7 +200,7 @@ final class CommandBatcher {
         ready.submit(entry.encode(), (index, results) -> {
             inFlight = false;
             // The callers' callbacks may be slow, so they must not run on the Raft thread.
-            applyingThread.execute(() -> applied.await(index, () -> complete(batch, results)));
+            applied.await(index, () -> complete(batch, results), applyingThread);
             sendNextBatch();
         });
     }

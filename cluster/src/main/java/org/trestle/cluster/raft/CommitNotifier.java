@@ -1,11 +1,14 @@
 package org.trestle.cluster.raft;
 
+import io.atomix.cluster.MemberId;
 import io.atomix.protocols.raft.RaftServer;
 import io.atomix.protocols.raft.cluster.RaftMember;
 import io.atomix.protocols.raft.impl.RaftContext;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.function.BiConsumer;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.time.Timers;
@@ -25,6 +28,10 @@ final class CommitNotifier {
     private final RaftContext raft;
     private final PeerTransport transport;
     private final Timers timers;
+
+    /** For each member whose batch has not been answered yet, a log index at or after that batch. */
+    private final Map<MemberId, Long> unanswered = new HashMap<>();
+
     private boolean scheduled;
     private long last;
 
@@ -42,6 +49,19 @@ final class CommitNotifier {
                 advance.accept(body.readLong(), body.readLong());
             }
         });
+    }
+
+    /**
+     * Records that the member's batch has just been appended. Once the batch is committed, the member needs no
+     * notification, because the response carries the commit index.
+     */
+    void appended(MemberId member) {
+        unanswered.put(member, raft.getLogWriter().getLastIndex());
+    }
+
+    /** Records that the response to the member's batch is being sent. */
+    void answered(MemberId member) {
+        unanswered.remove(member);
     }
 
     void notifyFollowers() {
@@ -67,7 +87,9 @@ final class CommitNotifier {
         last = timers.nanos();
         for (RaftMember member : raft.getCluster().getMembers()) {
             NodeId node = MemberIds.node(member.memberId());
-            if (!node.equals(transport.self())) {
+            boolean responseFollows =
+                    unanswered.getOrDefault(member.memberId(), Long.MAX_VALUE) <= raft.getCommitIndex();
+            if (!node.equals(transport.self()) && !responseFollows) {
                 ByteBuf message = Unpooled.buffer(2 * Long.BYTES);
                 transport.send(node, SUBJECT, message.writeLong(raft.getTerm()).writeLong(raft.getCommitIndex()));
             }

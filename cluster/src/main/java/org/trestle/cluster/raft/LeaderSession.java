@@ -1,6 +1,7 @@
 package org.trestle.cluster.raft;
 
 import io.atomix.cluster.MemberId;
+import io.atomix.primitive.operation.OperationId;
 import io.atomix.primitive.operation.OperationType;
 import io.atomix.primitive.operation.PrimitiveOperation;
 import io.atomix.primitive.operation.impl.DefaultOperationId;
@@ -29,6 +30,9 @@ import org.trestle.cluster.time.Timers;
  * Runs on the Raft thread.
  */
 final class LeaderSession {
+    /** The only operation of the state machine. Its value is a {@link Batch}. */
+    static final OperationId APPLY_BATCH = new DefaultOperationId("apply", OperationType.COMMAND);
+
     private static final Logger LOG = LoggerFactory.getLogger(LeaderSession.class);
     private static final Duration RETRY = Duration.ofMillis(15);
     /** Keep-alives per session timeout. There are few, because each is a log entry on every disk. */
@@ -171,7 +175,7 @@ final class LeaderSession {
         CommandRequest request = CommandRequest.builder()
                 .withSession(session)
                 .withSequence(sequence)
-                .withOperation(new PrimitiveOperation(new DefaultOperationId("apply", OperationType.COMMAND), bytes))
+                .withOperation(new PrimitiveOperation(APPLY_BATCH, bytes))
                 .build();
         link.request(leader, request)
                 .whenCompleteAsync(

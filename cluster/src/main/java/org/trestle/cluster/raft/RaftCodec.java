@@ -6,10 +6,17 @@ import java.nio.ByteBuffer;
 
 /**
  * Encodes a Raft message as a version, two metadata fields, and the message in Atomix's serialization, which accepts
- * only the classes of its protocol.
+ * only the classes of its protocol. Between nodes that both read it, the most frequent messages have a second version,
+ * which {@link CompactRaftCodec} encodes. A node offers that version in each request, and uses it in its own requests
+ * once a response has had it.
  */
 final class RaftCodec {
     static final byte VERSION = 1;
+
+    /** The value of {@link Envelope#second} in a request whose sender reads the compact version. */
+    static final long READS_COMPACT = 1;
+
+    private static final byte COMPACT_VERSION = 2;
     private static final Serializer SERIALIZER = Serializer.using(RaftNamespaces.RAFT_PROTOCOL);
     private static final int HEADER = 1 + 8 + 8;
 
@@ -19,7 +26,8 @@ final class RaftCodec {
      * @param message one of Atomix's protocol classes
      * @param first in an append, the nanoseconds since the leader's last quorum contact; in a poll, 1 if the leader
      *     refuses connections; in a client response, the leader's term
-     * @param second in a client response, the leader's commit index
+     * @param second in a client response, the leader's commit index; in a request, {@link #READS_COMPACT}, which
+     *     earlier releases ignore, or 0
      */
     record Envelope(Object message, long first, long second) {}
 
@@ -35,13 +43,34 @@ final class RaftCodec {
                 .array();
     }
 
+    /** Encodes a message in the compact version if the receiver reads that version and the message has one. */
+    static byte[] encode(Envelope envelope, boolean receiverReadsCompact) {
+        ByteBuffer compact = receiverReadsCompact ? CompactRaftCodec.encode(envelope.message()) : null;
+        if (compact == null) {
+            return encode(envelope.message(), envelope.first(), envelope.second());
+        }
+        return ByteBuffer.allocate(HEADER + compact.position())
+                .put(COMPACT_VERSION)
+                .putLong(envelope.first())
+                .putLong(envelope.second())
+                .put(compact.flip())
+                .array();
+    }
+
+    static boolean isCompact(byte[] bytes) {
+        return bytes.length > 0 && bytes[0] == COMPACT_VERSION;
+    }
+
     static Envelope decode(byte[] bytes) {
-        if (bytes.length < HEADER || bytes[0] != VERSION) {
+        if (bytes.length < HEADER || (bytes[0] != VERSION && !isCompact(bytes))) {
             throw new IllegalArgumentException("a Raft message of an unknown version");
         }
         ByteBuffer in = ByteBuffer.wrap(bytes, 1, bytes.length - 1);
         long first = in.getLong();
         long second = in.getLong();
+        if (isCompact(bytes)) {
+            return new Envelope(CompactRaftCodec.decode(in), first, second);
+        }
         byte[] body = new byte[in.remaining()];
         in.get(body);
         return new Envelope(SERIALIZER.decode(body), first, second);

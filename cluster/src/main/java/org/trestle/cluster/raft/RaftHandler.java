@@ -51,6 +51,7 @@ final class RaftHandler {
     /** The handler's collaborators. */
     record Dependencies(
             AppendHandler appends,
+            CommitNotifier commitNotifier,
             PreVotePolicy preVotes,
             LeadershipTransfer leadershipTransfer,
             HeartbeatScheduler heartbeats,
@@ -96,9 +97,11 @@ final class RaftHandler {
         try {
             CompletableFuture<?> admitted = admit(from, message);
             if (message.message() instanceof CommandRequest) {
+                dependencies.commitNotifier.appended(from);
                 // The command is committed by now. Advance the SyncMark before responding.
                 admitted.whenCompleteAsync(
                         (response, error) -> {
+                            dependencies.commitNotifier.answered(from);
                             dependencies.appends.markCommitted();
                             answer(answer, response, error);
                         },

@@ -15,7 +15,9 @@ import io.atomix.protocols.raft.protocol.RaftResponse;
 import io.atomix.protocols.raft.protocol.ReconfigureRequest;
 import io.atomix.protocols.raft.protocol.VoteRequest;
 import java.time.Duration;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BiFunction;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.time.Timers;
@@ -36,6 +38,7 @@ final class RaftLink implements RaftProtocolAdapter.Sender {
     private final ElectionBackoff backoff;
     private final QuorumClock clock;
     private final LeaderLossDetector loss;
+    private final Set<MemberId> compactReaders = ConcurrentHashMap.newKeySet();
     private volatile @Nullable RaftContext context;
     private volatile @Nullable BiFunction<MemberId, RaftCodec.Envelope, CompletableFuture<RaftCodec.Envelope>> local;
     private volatile boolean closed;
@@ -130,9 +133,18 @@ final class RaftLink implements RaftProtocolAdapter.Sender {
         if (to.id().equals(transport.self().value())) {
             return within(timeout(message), handler.apply(to, new RaftCodec.Envelope(message, note, 0)));
         }
+        byte[] encoded = RaftCodec.encode(
+                new RaftCodec.Envelope(message, note, RaftCodec.READS_COMPACT), compactReaders.contains(to));
         return transport
-                .request(MemberIds.node(to), SUBJECT, RaftCodec.encode(message, note, 0), timeout(message))
+                .request(MemberIds.node(to), SUBJECT, encoded, timeout(message))
                 .toCompletableFuture()
+                .whenComplete((bytes, failure) -> {
+                    if (failure != null) {
+                        compactReaders.remove(to); // The member may have been restarted with an earlier release.
+                    } else if (RaftCodec.isCompact(bytes)) {
+                        compactReaders.add(to);
+                    }
+                })
                 .thenApply(bytes -> {
                     RaftCodec.Envelope envelope = RaftCodec.decode(bytes);
                     if (RETIRED.equals(envelope.message())) {

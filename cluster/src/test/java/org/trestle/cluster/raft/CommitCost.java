@@ -12,7 +12,6 @@ import jdk.jfr.Recording;
 import jdk.jfr.consumer.RecordingFile;
 import org.trestle.cluster.log.LogTuning;
 import org.trestle.cluster.raft.EngineCluster.Node;
-import org.trestle.cluster.sim.SimNetwork;
 
 /**
  * Counts what three real engines spend on commands. Time is simulated, so the counts do not depend on the machine. Must
@@ -25,7 +24,6 @@ public final class CommitCost {
 
     private final EngineCluster cluster;
     private final List<CompletableFuture<?>> results = new ArrayList<>();
-    private int requests;
     private long longestDelayNanos;
 
     private CommitCost(Path directory) {
@@ -34,7 +32,7 @@ public final class CommitCost {
     }
 
     /**
-     * Submits commands and returns the log entries, the fsyncs of all nodes and the Raft requests per command, and the
+     * Submits commands and returns the log entries, the fsyncs of all nodes and the network messages per command, and the
      * longest delay of a command in milliseconds.
      *
      * @param perSecond the average rate at which commands arrive, at random times and nodes; or 0 for one follower that
@@ -53,10 +51,7 @@ public final class CommitCost {
         cluster.form();
         cluster.timers.advance(Duration.ofSeconds(1));
         cluster.network.latency(ONE_WAY, ONE_WAY.multipliedBy(2));
-        cluster.network.faults((subject, request, answer) -> {
-            requests += subject.equals(RaftLink.SUBJECT) && !answer ? 1 : 0;
-            return SimNetwork.Fate.ORDINARY;
-        });
+        long sentBefore = cluster.network.sent();
         long firstIndex = lastIndex();
         try (Recording recording = new Recording()) {
             recording.enable("jdk.FileForce").withoutThreshold().withoutStackTrace();
@@ -71,7 +66,7 @@ public final class CommitCost {
         return Map.of(
                 "entries", (lastIndex() - firstIndex) / (double) COMMANDS,
                 "fsyncs", fsyncs / (double) COMMANDS,
-                "requests", requests / (double) COMMANDS,
+                "messages", (cluster.network.sent() - sentBefore) / (double) COMMANDS,
                 "delay", longestDelayNanos / 1e6);
     }
 

@@ -53,6 +53,7 @@ public final class SimNetwork {
     private Faults faults = (subject, request, answer) -> Fate.ORDINARY;
     private final Map<NodeId, Duration> slow = new HashMap<>();
     private long lost;
+    private long sent;
 
     public SimNetwork(SimTimers timers, long seed) {
         this.timers = timers;
@@ -163,6 +164,11 @@ public final class SimNetwork {
         return lost;
     }
 
+    /** Returns the number of requests, responses and one-way messages that have been sent. */
+    public long sent() {
+        return sent;
+    }
+
     @Nullable
     SimPeer listening(NodeId node, @Nullable NodeAddress address) {
         SimPeer peer = peers.get(node);
@@ -188,6 +194,7 @@ public final class SimNetwork {
 
     /** Runs {@code arrival} at {@code to} after all earlier messages of this subject; {@code loss} when it is lost. */
     void carry(SimPeer from, SimPeer to, String subject, Runnable arrival, Runnable loss) {
+        sent++;
         Lane lane = new Lane(from.self(), to.self(), subject);
         Duration more = slow.getOrDefault(from.self(), slow.getOrDefault(to.self(), Duration.ZERO));
         long due = Math.max(timers.nanos() + delay().plus(more).toNanos(), arrivals.getOrDefault(lane, 0L) + 1);
