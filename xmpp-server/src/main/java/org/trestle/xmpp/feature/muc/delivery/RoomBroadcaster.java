@@ -214,7 +214,8 @@ public final class RoomBroadcaster {
                     live,
                     to -> shown || to.nick().equals(occupant.nick())
                             ? origin.reflected(presenceFactory.to(to), to)
-                            : null);
+                            : null,
+                    Urgency.WITH_ENTRY);
             boolean isLocal = endpoints.get(occupant.session()) != null;
             store.listeners(each -> each.onPresenceChanged(live.address(), occupant, isLocal));
         }

@@ -66,6 +66,8 @@ final class RoomDelivery {
     /** How long a write may be delayed. It always follows the writes of earlier events. */
     enum Urgency {
         NOW,
+        /** Batched with the rest of the log entry. */
+        WITH_ENTRY,
         /** Batched with the rest of the log entry, and with the next entries if there are many recipients. */
         SOON,
         /** Batched with the next joins. */
@@ -91,8 +93,8 @@ final class RoomDelivery {
     private final Set<EventLoop> waiting = new HashSet<>();
 
     /**
-     * The loops that have messages of small rooms queued from the current log entry. They are woken at the end of the
-     * entry, so that its messages share one frame to the standby and one write per recipient.
+     * The loops that have presence updates or messages of small rooms queued from the current log entry. They are woken at the end of the
+     * entry, so that its stanzas share one frame to the standby and one write per recipient.
      */
     private final Set<EventLoop> due = new HashSet<>();
 
@@ -149,9 +151,9 @@ final class RoomDelivery {
     void all(LiveRoom live, StanzaFactory factory, Urgency urgency) {
         Audience audience = audience(live.occupants());
         audience.here.forEach((loop, recipients) -> {
-            if (urgency != Urgency.SOON) {
+            if (urgency == Urgency.NOW || urgency == Urgency.WITH_OTHERS) {
                 schedule(loop, new DeliveryBatch(recipients, hooks).add(factory, entry, position, author), urgency);
-            } else if (recipients.size() < MIN_BATCHED_RECIPIENTS) {
+            } else if (urgency == Urgency.WITH_ENTRY || recipients.size() < MIN_BATCHED_RECIPIENTS) {
                 closeBatch(loop);
                 batcher.add(loop, new DeliveryBatch(recipients, hooks).add(factory, entry, position, author), 0);
                 due.add(loop);
