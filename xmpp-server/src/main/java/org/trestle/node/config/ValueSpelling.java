@@ -11,7 +11,7 @@ import java.util.regex.Pattern;
  * Reads flags, times and sizes in any letter case and with the usual abbreviations, which the HOCON library refuses. An
  * invalid text causes an {@link IllegalArgumentException} or a {@code ConfigException}.
  */
-public final class ValueSpelling {
+final class ValueSpelling {
     private static final Pattern QUANTITY = Pattern.compile("(.*?)[\\s\\h]*(\\p{L}*)[\\s\\h]*");
 
     private ValueSpelling() {}
@@ -38,7 +38,7 @@ public final class ValueSpelling {
     }
 
     /** Parses a size in bytes. A kilobyte has 1000 bytes and a kibibyte 1024, as in HOCON. */
-    public static long bytes(String text) {
+    static long bytes(String text) {
         Matcher quantity = quantity(text);
         String unit = quantity.group(2).toLowerCase(Locale.ROOT);
         String standard = unit.equals("kb")

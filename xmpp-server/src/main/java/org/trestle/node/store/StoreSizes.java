@@ -7,15 +7,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.trestle.node.shell.ConsoleException;
 
-/** Formats and parses the sizes in the store's commands. All units are powers of 1024. */
-final class StoreSizes {
+/** Formats and parses the sizes in the commands for the store and for uploads. All units are powers of 1024. */
+public final class StoreSizes {
     private static final List<String> UNITS = List.of("KiB", "MiB", "GiB", "TiB");
     private static final Pattern SIZE =
             Pattern.compile("(\\d{1,6}(?:\\.\\d{1,3})?) ?([kmgt])(?:i?b)?", Pattern.CASE_INSENSITIVE);
 
     private StoreSizes() {}
 
-    static String format(long bytes) {
+    public static String format(long bytes) {
         int unit = 0;
         double value = bytes / 1024.0;
         while (value >= 1024 && unit < UNITS.size() - 1) {
@@ -26,7 +26,7 @@ final class StoreSizes {
     }
 
     /** Parses a size above zero. A unit is required, so that "500" is not taken for 500 bytes. */
-    static long parse(String option, String text) throws ConsoleException {
+    public static long parse(String option, String text) throws ConsoleException {
         Matcher size = SIZE.matcher(text);
         long bytes = 0;
         if (size.matches()) {

@@ -29,6 +29,7 @@ import org.trestle.node.console.Request;
 import org.trestle.node.console.Schema;
 import org.trestle.node.console.ServerFunction;
 import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.store.StoreSizes;
 import org.trestle.node.upload.catalog.UploadNames;
 import org.trestle.node.upload.catalog.UploadPolicy;
 import org.trestle.node.upload.catalog.UploadRecord;
@@ -95,7 +96,7 @@ public final class UploadCommands implements Capability {
             .withText(status -> "Uploads : " + status.state() + "\n"
                     + "URL     : " + Objects.requireNonNullElse(status.url(), "none") + "\n"
                     + "Limits  : " + describe(status.policy()) + "\n"
-                    + "Used    : " + SizeText.format(status.used().bytes()) + "\n"
+                    + "Used    : " + StoreSizes.format(status.used().bytes()) + "\n"
                     + "Files   : " + status.onDisks() + " on the nodes' disks, " + status.inS3() + " in S3"
                     + (status.underReplicated() == 0 ? "" : ", " + status.underReplicated() + " with too few copies")
                     + "\n"
@@ -113,7 +114,7 @@ public final class UploadCommands implements Capability {
                     .with("expires", Schema.TEXT, Listed::expires)
                     .with("url", Schema.TEXT, Listed::url),
             file -> file.upload().account() + "  "
-                    + SizeText.format(file.upload().size()) + "  until " + file.expires() + "  " + file.url(),
+                    + StoreSizes.format(file.upload().size()) + "  until " + file.expires() + "  " + file.url(),
             "no uploaded files");
 
     private final UploadService uploads;
@@ -184,8 +185,8 @@ public final class UploadCommands implements Capability {
     }
 
     private static String describe(UploadPolicy policy) {
-        return SizeText.format(policy.fileBytes()) + " per file, " + SizeText.format(policy.accountBytes())
-                + " per account, " + SizeText.format(policy.totalBytes()) + " in total, kept for "
+        return StoreSizes.format(policy.fileBytes()) + " per file, " + StoreSizes.format(policy.accountBytes())
+                + " per account, " + StoreSizes.format(policy.totalBytes()) + " in total, kept for "
                 + policy.retention().toDays() + (policy.retention().toDays() == 1 ? " day" : " days");
     }
 
@@ -240,9 +241,9 @@ public final class UploadCommands implements Capability {
         UploadPolicy policy = new UploadPolicy(
                 old.enabled(),
                 old.url(),
-                SizeText.option(request, "--file", old.fileBytes(), MAX_FILE_BYTES),
-                SizeText.option(request, "--account", old.accountBytes(), MAX_QUOTA_BYTES),
-                SizeText.option(request, "--total", old.totalBytes(), MAX_QUOTA_BYTES),
+                size(request, "--file", old.fileBytes(), MAX_FILE_BYTES),
+                size(request, "--account", old.accountBytes(), MAX_QUOTA_BYTES),
+                size(request, "--total", old.totalBytes(), MAX_QUOTA_BYTES),
                 days == null
                         ? old.retention()
                         : Duration.ofDays(PageOptions.number("--days", days, 1, MAX_RETENTION_DAYS)));
@@ -250,6 +251,15 @@ public final class UploadCommands implements Capability {
             save(policy);
         }
         return Confirmation.of("uploads are limited to " + describe(policy));
+    }
+
+    private static long size(Request request, String option, long fallback, long max) throws ConsoleException {
+        String text = request.option(option);
+        long bytes = text == null ? fallback : StoreSizes.parse(option, text);
+        if (bytes > max) {
+            throw new ConsoleException(option + " must be at most " + StoreSizes.format(max));
+        }
+        return bytes;
     }
 
     private static String account(String text) throws ConsoleException {

@@ -65,6 +65,13 @@ public final class UploadDiagnostics implements AlarmTracker.Source {
             findings.add(Finding.verified(
                     Finding.Layer.SERVICE, Set.of(), node + " can list the bucket " + bucket.location()));
         }
+        if (bucket != null && bucket.enabled() && !uploads.contents.ownsBucket()) {
+            findings.add(new Finding(
+                    Finding.Layer.SERVICE,
+                    Set.of(),
+                    "expired and deleted files stay in the bucket, because this cluster was restored or has split from the one that enabled it",
+                    "if that cluster is gone, repeat \"xmpp upload s3 enable\" here"));
+        }
         boolean namesThisNode = uploads.cluster.status().peers().stream()
                 .anyMatch(peer -> peer.id().equals(uploads.cluster.self())
                         && String.valueOf(uploads.origin())

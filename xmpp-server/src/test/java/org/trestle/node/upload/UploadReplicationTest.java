@@ -1,5 +1,6 @@
 package org.trestle.node.upload;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertArrayEquals;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
@@ -21,6 +22,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.net.http.HttpLimits;
 import org.trestle.node.diagnostics.alarms.Alarm;
@@ -183,6 +185,26 @@ final class UploadReplicationTest {
         UploadStore store = cluster.node(0).service.store;
         store.delete(store.all().toList());
         cluster.await("the objects are deleted", () -> cluster.objectsInBucket() == 0);
+    }
+
+    @Test
+    void aRestoredClusterDeletesFromTheBucketOnlyAfterEnablingItAgain() throws Exception {
+        useBucket(true);
+        cluster.node(0).upload("a", null, CONTENT);
+        UploadService service = cluster.node(0).service;
+        cluster.await("the owners are recorded", () -> !service.settings.ownsBucket(List.of()));
+        cluster.members.tables.commit(Change.of()
+                .put("upload-bucket", "owners", "[ffffffffffffffff]".getBytes(UTF_8))
+                .build());
+        service.store.delete(service.store.all().toList());
+        Instant later = cluster.members.now().plus(Duration.ofDays(3));
+        cluster.members.await(
+                "several scans have run",
+                Duration.ofHours(3),
+                () -> cluster.members.now().isAfter(later));
+        assertEquals(1, cluster.objectsInBucket());
+        useBucket(true);
+        cluster.members.await("the object is deleted", Duration.ofHours(6), () -> cluster.objectsInBucket() == 0);
     }
 
     @Test

@@ -2,11 +2,14 @@ package org.trestle.node.upload.catalog;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import java.util.Arrays;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
@@ -17,6 +20,7 @@ public final class UploadSettingsStore {
     private static final String POLICY_TABLE = "upload-policy";
     private static final String BUCKET_TABLE = "upload-bucket";
     private static final String KEY = "settings";
+    private static final String OWNERS_KEY = "owners";
     private static final ByteFormat BUCKET_FORMAT = new ByteFormat(1);
 
     private final Tables tables;
@@ -58,6 +62,7 @@ public final class UploadSettingsStore {
                                 in.readBoolean()));
     }
 
+    /** Saves the bucket. Enabling it also makes this cluster its {@linkplain #ownsBucket owner}. */
     public CompletionStage<Tables.Outcome> save(Bucket bucket) {
         S3Location location = bucket.location();
         byte[] value = BUCKET_FORMAT.write(out -> {
@@ -72,11 +77,33 @@ public final class UploadSettingsStore {
             ByteFormat.bytes(out, location.trust().getBytes(UTF_8));
             out.writeBoolean(bucket.enabled());
         });
-        return tables.commit(Change.of().put(BUCKET_TABLE, KEY, value).build());
+        Change.Builder change = Change.of().put(BUCKET_TABLE, KEY, value);
+        return tables.commit((bucket.enabled() ? change.delete(BUCKET_TABLE, OWNERS_KEY) : change).build());
+    }
+
+    /**
+     * Returns whether these members may delete from the bucket. A restored cluster and a node that has left its cluster have
+     * the records and the keys too, but only new node IDs. They must not delete files that the original still serves.
+     */
+    public boolean ownsBucket(List<NodeId> members) {
+        Row row = tables.get(BUCKET_TABLE, OWNERS_KEY);
+        return row == null || members.stream().map(NodeId::value).anyMatch(new String(row.value(), UTF_8)::contains);
+    }
+
+    /** Records the current members as the owners of the bucket, if they own it and the record is out of date. */
+    public CompletionStage<?> recordOwners(List<NodeId> members) {
+        Row row = tables.get(BUCKET_TABLE, OWNERS_KEY);
+        byte[] value = members.stream().sorted().toList().toString().getBytes(UTF_8);
+        return bucket() == null || !ownsBucket(members) || (row != null && Arrays.equals(row.value(), value))
+                ? CompletableFuture.completedFuture(null)
+                : tables.commit(Change.of().put(BUCKET_TABLE, OWNERS_KEY, value).build());
     }
 
     public CompletionStage<Tables.Outcome> removeBucket() {
-        return tables.commit(Change.of().delete(BUCKET_TABLE, KEY).build());
+        return tables.commit(Change.of()
+                .delete(BUCKET_TABLE, KEY)
+                .delete(BUCKET_TABLE, OWNERS_KEY)
+                .build());
     }
 
     /** Returns the secrets that support bundles must not contain. */

@@ -5,6 +5,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.util.Arrays;
 import java.util.HexFormat;
+import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
@@ -73,6 +74,10 @@ public final class BucketAccess {
 
     boolean isConfigured() {
         return settings.bucket() != null;
+    }
+
+    boolean isOwnedBy(List<NodeId> members) {
+        return isConfigured() && settings.ownsBucket(members);
     }
 
     /** Returns whether files belong in the bucket. */

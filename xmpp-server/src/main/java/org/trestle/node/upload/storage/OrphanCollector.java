@@ -9,9 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Predicate;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.node.upload.catalog.UploadRecord;
 import org.trestle.store.blob.BlobStore;
@@ -68,7 +66,7 @@ final class OrphanCollector {
                 return;
             }
             try {
-                if (contents.bucket.isConfigured() && isResponsibleFor(blob) && !isNeededInBucket(blob)) {
+                if (contents.ownsBucket() && isResponsibleFor(blob) && !isNeededInBucket(blob)) {
                     contents.bucket.store().delete(blob);
                 }
                 releasedFromBucket.remove(blob);
@@ -120,9 +118,7 @@ final class OrphanCollector {
      * cluster, such as the original of a restored copy.
      */
     void scanBucket(long nanos) throws IOException {
-        Set<NodeId> members = contents.cluster.status().peers().stream()
-                .map(ClusterStatus.Peer::id)
-                .collect(Collectors.toSet());
+        List<NodeId> members = contents.members();
         scan(contents.bucket.store(), bucketOrphans, nanos, blob -> {
             UploadContents.BlobName name = UploadContents.BlobName.parse(blob);
             return name != null && members.contains(name.creator()) && !isNeededInBucket(blob);

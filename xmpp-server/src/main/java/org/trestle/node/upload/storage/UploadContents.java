@@ -122,6 +122,15 @@ public final class UploadContents {
         }
     }
 
+    List<NodeId> members() {
+        return cluster.status().peers().stream().map(ClusterStatus.Peer::id).toList();
+    }
+
+    /** Returns whether a bucket is configured and this cluster may delete from it. */
+    public boolean ownsBucket() {
+        return bucket.isOwnedBy(members());
+    }
+
     /** Returns the voting members that are up, in an order that all nodes agree on and that differs between blobs. */
     List<NodeId> rankedNodes(String blob) {
         return cluster.status().peers().stream()

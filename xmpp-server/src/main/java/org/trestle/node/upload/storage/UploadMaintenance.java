@@ -134,7 +134,7 @@ public final class UploadMaintenance implements AutoCloseable {
         }
         if (now - nextBucketScanNanos >= 0
                 && isLeader()
-                && contents.bucket.isConfigured()
+                && contents.ownsBucket()
                 && contents.bucket.failure() == null) {
             nextBucketScanNanos = now + BUCKET_SCAN_INTERVAL.toNanos();
             orphans.scanBucket(now);
@@ -151,6 +151,7 @@ public final class UploadMaintenance implements AutoCloseable {
         UploadPolicy policy = settings.policy();
         Instant now = timers.now();
         if (isLeader()) {
+            BlockingCalls.await(settings.recordOwners(contents.members()));
             BlockingCalls.await(contents.store.delete(contents.store
                     .all()
                     .filter(upload -> upload.expiry(policy).isBefore(now))

@@ -105,10 +105,7 @@ final class UploadRepairer {
     }
 
     private List<NodeId> membersAmong(List<NodeId> nodes) {
-        return cluster.status().peers().stream()
-                .map(ClusterStatus.Peer::id)
-                .filter(nodes::contains)
-                .toList();
+        return contents.members().stream().filter(nodes::contains).toList();
     }
 
     /** The highest-ranked nodes copy first. With each pass that changes nothing one more node tries, because a disk may be full. */
