@@ -16,6 +16,8 @@
   <logger name="io.atomix" level="ERROR"/>
   <!-- Unauthenticated clients can trigger unlimited warnings in the SSH library. Trestle logs rejected logins itself. -->
   <logger name="org.apache.sshd" level="ERROR"/>
+  <!-- The node reports an unavailable database itself, once. -->
+  <logger name="com.zaxxer.hikari" level="ERROR"/>
   <root level="WARN">
     <appender-ref ref="console"/>
   </root>

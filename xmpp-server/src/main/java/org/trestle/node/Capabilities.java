@@ -57,6 +57,7 @@ import org.trestle.node.spaces.BridgeSetupCommands;
 import org.trestle.node.spaces.LiveCallCommands;
 import org.trestle.node.spaces.SpaceCommands;
 import org.trestle.node.ssh.SshCommands;
+import org.trestle.node.store.PostgresCommands;
 import org.trestle.node.store.StoreCommands;
 import org.trestle.node.syslog.SyslogCommands;
 import org.trestle.node.turn.RelayRefusalCollector;
@@ -104,6 +105,7 @@ final class Capabilities {
             SshCommands.Dependencies ssh,
             BackupCommands.Dependencies backup,
             StoreCommands store,
+            PostgresCommands postgres,
             NodeDrain drain,
             SupportCommands.Dependencies support,
             EdgeCapability edges,
@@ -172,6 +174,7 @@ final class Capabilities {
                 dependencies.federation(),
                 new BackupCommands(dependencies.backup()),
                 dependencies.store(),
+                dependencies.postgres(),
                 new DrainCommands(dependencies.drain()),
                 dependencies.edges(),
                 dependencies.uploads(),
@@ -232,6 +235,7 @@ final class Capabilities {
         all.addAll(FederationCapability.definitions());
         all.addAll(BackupCommands.definitions());
         all.addAll(StoreCommands.definitions());
+        all.addAll(PostgresCommands.definitions());
         all.addAll(DrainCommands.definitions());
         all.addAll(EdgeCommands.definitions());
         all.addAll(UploadCommands.definitions());

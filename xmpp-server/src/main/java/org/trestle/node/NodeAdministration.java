@@ -3,6 +3,7 @@ package org.trestle.node;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.SshAccess;
 import org.trestle.auth.ldap.LdapSettingsStore;
@@ -42,10 +43,12 @@ import org.trestle.node.ssh.SshCommands;
 import org.trestle.node.ssh.SshPortState;
 import org.trestle.node.ssh.SshService;
 import org.trestle.node.store.GuardedMembership;
+import org.trestle.node.store.PostgresCommands;
 import org.trestle.node.store.StoreBackup;
 import org.trestle.node.store.StoreCommands;
 import org.trestle.node.syslog.SyslogCommands;
 import org.trestle.node.turn.RelayRefusalCollector;
+import org.trestle.node.upload.UploadBackup;
 import org.trestle.node.upload.UploadCommands;
 import org.trestle.node.upload.catalog.UploadSettingsStore;
 import org.trestle.node.web.WebCapability;
@@ -56,6 +59,8 @@ import org.trestle.node.web.join.JoinRoute;
 import org.trestle.node.web.login.AdminAccounts;
 import org.trestle.node.web.login.AdminAuthenticator;
 import org.trestle.node.web.v1.ApiV1Route;
+import org.trestle.store.postgres.PostgresAdministration;
+import org.trestle.store.postgres.PostgresSettings;
 import org.trestle.xmpp.feature.calls.live.CallAdmission;
 import org.trestle.xmpp.policy.DrainingNodes;
 
@@ -164,6 +169,7 @@ final class NodeAdministration {
                 new SshCommands.Dependencies(cluster, access.operators, sshAccess, sshEndpoint),
                 backup(),
                 new StoreCommands(cluster, runtime.store),
+                new PostgresCommands(cluster, new PostgresAdministration(runtime.store, cluster)),
                 new NodeDrain(new NodeDrain.Dependencies(
                         cluster,
                         services.xmpp,
@@ -207,6 +213,7 @@ final class NodeAdministration {
                 services.queryExecutor,
                 timers::now);
         snapshots.add(new StoreBackup(runtime.store));
+        snapshots.add(new UploadBackup(services.files.uploads));
         return new BackupCommands.Dependencies(
                 cluster,
                 cluster,
@@ -239,7 +246,10 @@ final class NodeAdministration {
                         services.externalRelays,
                         options.turn(),
                         options.alarms().webhook(),
-                        new UploadSettingsStore(cluster.tables())::secrets),
+                        () -> Stream.concat(
+                                        new UploadSettingsStore(cluster.tables()).secrets().stream(),
+                                        PostgresSettings.secrets(cluster.tables()).stream())
+                                .toList()),
                 access.callBridges,
                 services.queryExecutor,
                 timers::now);

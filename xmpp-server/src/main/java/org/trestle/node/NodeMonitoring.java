@@ -36,6 +36,7 @@ import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.sessions.ResolvedRefusalTracker;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.spaces.SpaceAlarms;
+import org.trestle.node.store.PostgresCommands;
 import org.trestle.node.store.StoreAlarms;
 import org.trestle.node.syslog.Syslog;
 import org.trestle.xmpp.policy.DrainingNodes;
@@ -94,6 +95,7 @@ final class NodeMonitoring {
                         new HostAlarms(config.node().name(), () -> HostResources.now(config.data())),
                         new ServiceAlarms(config.node().name(), services.xmpp::enabled, services.turn::startFailure),
                         new StoreAlarms(config.node().name(), runtime.store),
+                        PostgresCommands.alarms(config.node().name(), runtime.database),
                         new DrainAlarms(cluster),
                         services.files.diagnostics,
                         new SpaceAlarms(cluster, timers::now, runtime.random, runtime.metrics),

@@ -26,6 +26,7 @@ import org.trestle.node.settings.NodeState;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.web.pages.PageFiles;
+import org.trestle.store.postgres.PostgresTier;
 import org.trestle.store.replica.ReplicatedStore;
 import org.trestle.store.replica.StoreFeed;
 import org.trestle.turn.net.TurnTls;
@@ -52,6 +53,7 @@ final class NodeRuntime {
     final ClusterNode cluster;
     final SharedSettings settings;
     final ReplicatedStore store;
+    final PostgresTier database;
 
     NodeRuntime(NodeOptions options, ShutdownStack started)
             throws StartException, IOException, PkiException, ConsoleException {
@@ -89,6 +91,8 @@ final class NodeRuntime {
         settings = new SharedSettings(cluster.tables());
         store = new ReplicatedStore(records, cluster, timers, metrics).start();
         started.add("store", store);
+        database = new PostgresTier(store, cluster, timers, metrics);
+        started.add("PostgreSQL", database);
     }
 
     /**

@@ -45,6 +45,12 @@ public sealed interface StoreOperation {
     /** Removes the records of all archives that are older than {@code before}. */
     record Expire(long before) implements StoreOperation {}
 
+    /**
+     * Removes the records that are older than {@code before} and have numbers up to {@code through} from the nodes' copies
+     * only. They stay in their archives, because an external database has them.
+     */
+    record Evict(long before, long through) implements StoreOperation {}
+
     record Put(String owner, String key, byte[] value) implements StoreOperation {}
 
     /** Deletes the keyed record with this key or, with {@code prefix}, all whose keys start with it. */

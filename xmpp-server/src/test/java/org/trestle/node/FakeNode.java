@@ -86,6 +86,7 @@ import org.trestle.node.spaces.SpaceServices;
 import org.trestle.node.ssh.SshCommands;
 import org.trestle.node.ssh.SshConfig;
 import org.trestle.node.ssh.SshPortState;
+import org.trestle.node.store.PostgresCommands;
 import org.trestle.node.syslog.FakeLog;
 import org.trestle.node.syslog.SyslogCommands;
 import org.trestle.node.turn.RelayRefusalCollector;
@@ -94,6 +95,7 @@ import org.trestle.node.turn.TurnControl;
 import org.trestle.node.turn.TurnTables;
 import org.trestle.node.turn.external.ExternalTurnServerStore;
 import org.trestle.node.xmpp.XmppControl;
+import org.trestle.store.postgres.FakePostgresControl;
 import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.xmpp.feature.jitsi.JitsiInstallation;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
@@ -371,6 +373,7 @@ final class FakeNode extends FakeMembership implements XmppControl {
                         changes,
                         account -> accounts.status(account).expiry() != null),
                 FakeStore.commands(cluster(), clusterOf(second)),
+                new PostgresCommands(cluster(), new FakePostgresControl()),
                 new NodeDrain(new NodeDrain.Dependencies(cluster(), this, turn, 5223, 0, new FrozenTimers())),
                 support,
                 FakeEdges.capability(

@@ -25,6 +25,8 @@ public final class TableCatalog {
             Map.entry(".migrations", DURABLE_STATE),
             Map.entry("settings", CONFIGURATION),
             Map.entry("store-limits", CONFIGURATION),
+            // A backup contains the records in the database, and a restored cluster must not write to the original's.
+            Map.entry("store-database", LIVE_STATE),
             Map.entry("domains", CONFIGURATION),
             Map.entry("older-api", CONFIGURATION),
 

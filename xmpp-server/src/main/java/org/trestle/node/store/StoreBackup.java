@@ -75,7 +75,7 @@ public final class StoreBackup implements BackupSection {
     }
 
     private List<ArchiveName> archives(ArchiveName after) throws ConsoleException {
-        return await(store.locally(copy -> copy.completeEngine().archivesAfter(after, NAMES_PER_READ), List.of()));
+        return await(store.archivesAfter(after, NAMES_PER_READ));
     }
 
     /** Saves an owner's records, which the quota keeps small, in the order in which they were written. */

@@ -105,7 +105,7 @@ public final class StoreCommands implements Capability {
     private StoreTotals usage(Request request) throws ConsoleException {
         String owner = request.argumentOrNull(0) == null ? null : owner(request);
         ReadBarrier.await(cluster, request);
-        return StoreBackup.await(store.locally(copy -> copy.completeEngine().totals(owner), StoreTotals.NONE));
+        return StoreBackup.await(store.totals(owner));
     }
 
     private static String owner(Request request) throws ConsoleException {

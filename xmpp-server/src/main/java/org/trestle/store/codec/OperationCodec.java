@@ -19,6 +19,7 @@ public final class OperationCodec {
     private static final int DELETE_OWNER = 9;
     private static final int CLEAR = 10;
     private static final int NOTICE = 11;
+    private static final int EVICT = 12;
 
     /** Room for the names in a typical operation. */
     private static final int HEADER_BYTES = 192;
@@ -43,6 +44,8 @@ public final class OperationCodec {
             out.number(TRIM).archive(trim.archive()).number(trim.time()).number(trim.sequence());
         } else if (operation instanceof StoreOperation.Expire expire) {
             out.number(EXPIRE).number(expire.before());
+        } else if (operation instanceof StoreOperation.Evict evict) {
+            out.number(EVICT).number(evict.before()).number(evict.through());
         } else if (operation instanceof StoreOperation.Put put) {
             out.number(PUT).text(put.owner()).text(put.key()).bytes(put.value());
         } else if (operation instanceof StoreOperation.Delete delete) {
@@ -69,6 +72,7 @@ public final class OperationCodec {
                     case REMOVE -> new StoreOperation.Remove(in.archive(), in.text());
                     case TRIM -> new StoreOperation.Trim(in.archive(), in.number(), in.number());
                     case EXPIRE -> new StoreOperation.Expire(in.number());
+                    case EVICT -> new StoreOperation.Evict(in.number(), in.number());
                     case PUT -> new StoreOperation.Put(in.text(), in.text(), in.bytes());
                     case DELETE -> new StoreOperation.Delete(in.text(), in.text(), in.flag());
                     case DELETE_OWNER -> new StoreOperation.DeleteOwner(in.text());

@@ -14,6 +14,7 @@ import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
+import org.trestle.store.ArchiveName;
 import org.trestle.store.ArchivePage;
 import org.trestle.store.ArchiveQuery;
 import org.trestle.store.KeyQuery;
@@ -22,6 +23,7 @@ import org.trestle.store.Store;
 import org.trestle.store.StoreException;
 import org.trestle.store.StoreListener;
 import org.trestle.store.StoreWrite;
+import org.trestle.store.sqlite.StoreTotals;
 
 /**
  * The store of one node. It writes through the Raft log and reads from its own copy, or from another node's while its own
@@ -38,6 +40,7 @@ public final class ReplicatedStore implements Store, AutoCloseable {
     private final StoreMaintenance maintenance;
     private final StoreMeters meters;
     private final Subscription limitChanges;
+    private volatile ArchiveTier tier = ArchiveTier.NONE;
 
     /** @param feed the record sink of the cluster's state machine, which the caller closes after the cluster */
     public ReplicatedStore(StoreFeed feed, Cluster cluster, Timers timers, MeterRegistry registry) {
@@ -79,6 +82,31 @@ public final class ReplicatedStore implements Store, AutoCloseable {
 
     @Override
     public CompletionStage<ArchivePage> query(ArchiveQuery query) {
+        return tier.query(query, this::queryCopies);
+    }
+
+    /** Sets the tier that holds the records which the nodes have evicted. */
+    public void useTier(ArchiveTier external) {
+        tier = external;
+    }
+
+    ArchiveTier tier() {
+        return tier;
+    }
+
+    /** Returns the names of the archives after the given one, ordered by owner and name, including evicted ones. */
+    public CompletionStage<List<ArchiveName>> archivesAfter(ArchiveName after, int max) {
+        return locally(copy -> copy.completeEngine().archivesAfter(after, max), List.<ArchiveName>of())
+                .thenCompose(local -> tier.archivesAfter(after, max, local));
+    }
+
+    /** Returns the amount of data of one owner, or of all for null, including evicted records. */
+    public CompletionStage<StoreTotals> totals(@Nullable String owner) {
+        return locally(copy -> copy.completeEngine().totals(owner), StoreTotals.NONE)
+                .thenCompose(local -> tier.totals(owner, local));
+    }
+
+    private CompletionStage<ArchivePage> queryCopies(ArchiveQuery query) {
         RecordHead head = head();
         if (head != null) {
             return readAnywhere(head, copy -> copy.completeEngine().query(query), at -> rpc.query(at, query));

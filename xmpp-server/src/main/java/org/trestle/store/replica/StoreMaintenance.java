@@ -101,7 +101,8 @@ final class StoreMaintenance {
         long before = store.retentionStart(limits);
         boolean leads = cluster.status().role() == NodeRole.LEADER;
         return worker.submit(head.history(), 0, copy -> {
-                    copy.deleteObsolete(now, now.minus(DELETION_RETENTION));
+                    copy.deleteObsolete(
+                            now, store.tier().needsDeletions() ? Instant.EPOCH : now.minus(DELETION_RETENTION));
                     return leads
                             ? copy.completeEngine()
                                     .overdueDeletions(before, limits.archiveBytes(), RECORDS_PER_DELETION)

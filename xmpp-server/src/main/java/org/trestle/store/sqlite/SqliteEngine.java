@@ -4,6 +4,7 @@ import java.nio.file.Path;
 import java.sql.SQLException;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 import org.trestle.store.ArchiveName;
 import org.trestle.store.ArchivePage;
@@ -184,6 +185,8 @@ public final class SqliteEngine implements AutoCloseable {
             writer.trim(trim.archive(), new RecordPosition(trim.time(), trim.sequence()), by);
         } else if (operation instanceof StoreOperation.Expire expire) {
             writer.expire(expire.before(), by);
+        } else if (operation instanceof StoreOperation.Evict evict) {
+            writer.expire(evict.before(), evict.through() + 1);
         } else if (operation instanceof StoreOperation.Delete delete) {
             keyed.delete(delete.owner(), delete.key(), delete.prefix(), by);
         } else if (operation instanceof StoreOperation.DeleteOwner delete) {
@@ -288,6 +291,21 @@ public final class SqliteEngine implements AutoCloseable {
             }
         }
         return trims;
+    }
+
+    /** Returns an operation that evicts about the oldest {@code maxRecords} records within these bounds, with the tightest bounds. */
+    public Optional<StoreOperation.Evict> nextEviction(long before, long through, int maxRecords) throws SQLException {
+        String candidates = " FROM records INDEXED BY records_by_time WHERE time < ? AND sequence <= ?";
+        long end = database.number(
+                "SELECT max(time) + 1 FROM (SELECT time" + candidates + " ORDER BY time LIMIT ?)",
+                before,
+                through,
+                maxRecords);
+        // The records of deleted archives remain until they have been purged, and would be selected again.
+        return end == 0 || writer.hasDetached()
+                ? Optional.empty()
+                : Optional.of(new StoreOperation.Evict(
+                        end, database.number("SELECT max(sequence)" + candidates, end, through)));
     }
 
     /** Forgets some of the deletions before a time. A node that has missed one of them must copy the whole store. */

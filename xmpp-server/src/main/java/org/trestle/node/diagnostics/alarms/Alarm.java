@@ -66,6 +66,9 @@ public record Alarm(String type, String about, String reason, String description
     /** A node's store is near its total limit or its disk reserve. New data is refused when a majority has reached one. */
     public static final String STORE_FULL = "storeFull";
 
+    /** A node cannot use the archives' PostgreSQL database. Chat continues, but older history cannot be read. */
+    public static final String DATABASE_UNAVAILABLE = "databaseUnavailable";
+
     /** A node refuses uploads, because its disk has reached the reserve for its other data. */
     public static final String UPLOAD_DISK_FULL = "uploadDiskFull";
 

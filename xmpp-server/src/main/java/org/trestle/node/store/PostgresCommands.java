@@ -1,0 +1,219 @@
+package org.trestle.node.store;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Function;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.ErrorCategory;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.node.console.Await;
+import org.trestle.node.console.Capability;
+import org.trestle.node.console.CommandDefinition;
+import org.trestle.node.console.Confirmation;
+import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.Fields;
+import org.trestle.node.console.Finding;
+import org.trestle.node.console.PageOptions;
+import org.trestle.node.console.Request;
+import org.trestle.node.console.Schema;
+import org.trestle.node.console.ServerFunction;
+import org.trestle.node.diagnostics.alarms.Alarm;
+import org.trestle.node.diagnostics.alarms.AlarmTracker;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.store.postgres.PostgresControl;
+import org.trestle.store.postgres.PostgresControl.Usage;
+import org.trestle.store.postgres.PostgresLocation;
+import org.trestle.store.postgres.PostgresSettings;
+import org.trestle.store.postgres.PostgresTier;
+
+/** The {@code xmpp store postgres} commands, and the doctor's check of the database. */
+public final class PostgresCommands implements Capability {
+    private static final int MAX_KEEP_DAYS = 36_500;
+
+    /** A larger backlog is reported. The load of a few seconds stays below it. */
+    private static final long BACKLOG_WARNING = 100_000;
+
+    private static final String REMEDY =
+            "check the database; \"xmpp store postgres enable\" replaces the URL and the password";
+
+    /** Without settings, all other components are null. With them, either {@code usage} or {@code problem} is set. */
+    private record Status(
+            @Nullable PostgresSettings settings,
+            @Nullable Instant evictedBefore,
+            @Nullable Usage usage,
+            @Nullable String problem) {
+        <V> @Nullable V setting(Function<PostgresSettings, V> part) {
+            return settings == null ? null : part.apply(settings);
+        }
+
+        @Nullable
+        Long used(Function<Usage, Long> part) {
+            return usage == null ? null : part.apply(usage);
+        }
+    }
+
+    private static final Fields<Status> STATUS = Fields.<Status>of()
+            .with(
+                    "Database",
+                    "url",
+                    Schema.TEXT,
+                    status -> status.setting(settings -> settings.location().url()))
+            .optional(
+                    "User",
+                    "user",
+                    Schema.TEXT,
+                    status -> status.setting(settings -> settings.location().user()))
+            .optional(
+                    "Days kept on the nodes",
+                    "keepDays",
+                    Schema.NUMBER,
+                    status -> status.setting(PostgresSettings::keepDays))
+            .optional("Evicted before", "evictedBefore", Schema.TEXT, Status::evictedBefore)
+            .optional("Archives", "archives", Schema.NUMBER, status -> status.used(Usage::archives))
+            .optional("Records", "records", Schema.NUMBER, status -> status.used(Usage::records))
+            .optional("Bytes", "bytes", Schema.NUMBER, status -> status.used(Usage::bytes))
+            .optional("Writes to ship", "backlog", Schema.NUMBER, status -> status.used(Usage::backlog))
+            .optional("Problem", "problem", Schema.TEXT, Status::problem)
+            .exit(status -> status.problem() == null ? 0 : 1);
+
+    private final Cluster cluster;
+    private final PostgresControl control;
+
+    public PostgresCommands(Cluster cluster, PostgresControl control) {
+        this.cluster = cluster;
+        this.control = control;
+    }
+
+    /** Returns the source of the alarm for an unusable database. {@code node} is the name of this node. */
+    public static AlarmTracker.Source alarms(String node, PostgresTier tier) {
+        return () -> Stream.ofNullable(tier.problem())
+                .map(problem -> new Alarm(
+                        Alarm.DATABASE_UNAVAILABLE,
+                        node,
+                        "error",
+                        node + ": PostgreSQL is unavailable: " + problem
+                                + "; older history cannot be read, and the nodes keep all new messages",
+                        REMEDY))
+                .toList();
+    }
+
+    @Override
+    public String name() {
+        return "PostgreSQL";
+    }
+
+    @Override
+    public List<ConsoleCommand<?>> commands() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<PostgresCommands, ?>> definitions() {
+        return List.of(
+                CommandDefinition.readOnly(
+                        "xmpp store postgres status",
+                        "",
+                        "connects to the archives' database, and shows what it holds",
+                        STATUS,
+                        (commands, request) -> commands.status()),
+                CommandDefinition.change(
+                        "xmpp store postgres enable",
+                        "<url> <user> [--password-file FILE] [--keep-days DAYS] [--force]",
+                        "copies the archives to PostgreSQL, and keeps only the recent messages on the nodes",
+                        PostgresCommands::enable),
+                CommandDefinition.change(
+                        "xmpp store postgres disable",
+                        "[--force]",
+                        "disconnects the archives' database, and leaves its tables in place",
+                        PostgresCommands::disable));
+    }
+
+    private Status status() {
+        PostgresSettings settings = PostgresSettings.of(cluster.tables());
+        if (settings == null) {
+            return new Status(null, null, null, null);
+        }
+        try {
+            return new Status(settings, control.evictedBefore(), control.inspect(settings.location()), null);
+        } catch (PostgresControl.RefusedException unusable) {
+            return new Status(settings, control.evictedBefore(), null, unusable.getMessage());
+        }
+    }
+
+    private Confirmation enable(Request request) throws ConsoleException, IOException {
+        PostgresSettings current = PostgresSettings.of(cluster.tables());
+        String days = request.option("--keep-days");
+        int keepDays = days != null
+                ? PageOptions.number("--keep-days", days, 0, MAX_KEEP_DAYS)
+                : current == null ? PostgresSettings.DEFAULT_KEEP_DAYS : current.keepDays();
+        PostgresLocation location;
+        try {
+            // The URL is checked first, so that a mistake in it is reported before the prompt for the password.
+            PostgresLocation.of(request.argument(0), request.argument(1), "");
+            location = PostgresLocation.of(
+                    request.argument(0), request.argument(1), request.secret("--password-file", "password", false));
+        } catch (IllegalArgumentException invalid) {
+            throw new ConsoleException(String.valueOf(invalid.getMessage()), invalid);
+        }
+        try {
+            commit(control.prepare(new PostgresSettings(location, keepDays), request.has("--force")));
+        } catch (PostgresControl.RefusedException refused) {
+            throw new ConsoleException(ErrorCategory.CONFLICT, refused.getMessage() + "; nothing was changed", refused);
+        }
+        return Confirmation.of(
+                "the archives are being copied to " + location + "; \"xmpp store postgres status\" shows the progress");
+    }
+
+    private Confirmation disable(Request request) throws ConsoleException {
+        if (PostgresSettings.of(cluster.tables()) == null) {
+            throw new ConsoleException(
+                    ErrorCategory.MISSING, "no database is configured; \"xmpp store postgres enable\" sets one");
+        }
+        try {
+            commit(control.disconnect(request.has("--force")));
+        } catch (PostgresControl.RefusedException refused) {
+            throw new ConsoleException(ErrorCategory.CONFLICT, String.valueOf(refused.getMessage()), refused);
+        }
+        return Confirmation.of(
+                "the database is disconnected; its tables still contain messages, so drop them when you no longer need them");
+    }
+
+    private void commit(Change change) throws ConsoleException {
+        if (!Await.appliedEverywhere(cluster, cluster.tables().commit(change)).applied()) {
+            throw new ConsoleException(
+                    ErrorCategory.BUSY, "the nodes were evicting old messages at the same moment; repeat the command");
+        }
+    }
+
+    @Override
+    public List<Finding> findings() {
+        Status status = status();
+        Usage usage = status.usage();
+        if (status.problem() != null) {
+            return List.of(new Finding(
+                    Finding.Layer.SERVICE, Set.of(), status.problem() + "; older history cannot be read", REMEDY));
+        }
+        if (usage == null) {
+            return List.of();
+        }
+        return List.of(
+                usage.backlog() < BACKLOG_WARNING
+                        ? Finding.verified(
+                                Finding.Layer.SERVICE,
+                                Set.of(),
+                                "PostgreSQL accepts this node and holds " + usage.records() + " archived records")
+                        : new Finding(
+                                Finding.Layer.SERVICE,
+                                Set.of(),
+                                "PostgreSQL lacks " + usage.backlog() + " writes, which the nodes keep meanwhile",
+                                "if \"xmpp store postgres status\" shows that this number does not fall, check the load of the database"));
+    }
+
+    @Override
+    public Set<ServerFunction> diagnosedFunctions() {
+        return Set.of();
+    }
+}

@@ -1,0 +1,116 @@
+package org.trestle.store.postgres;
+
+import com.zaxxer.hikari.HikariConfig;
+import com.zaxxer.hikari.HikariDataSource;
+import java.io.IOException;
+import java.sql.Connection;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+import org.postgresql.ds.PGSimpleDataSource;
+import org.trestle.cluster.api.Failures;
+
+/** A pool of connections to one database. Its methods block. Thread-safe. */
+final class PostgresDatabase implements AutoCloseable {
+    /** The connections of one node: one for shipping, and the others for queries. */
+    static final int MAX_CONNECTIONS = 5;
+
+    /** The timeout for a response during a query. */
+    static final Duration READ_TIMEOUT = Duration.ofSeconds(15);
+
+    /** The timeout for a response during shipping, where one statement may delete a whole archive. */
+    static final Duration WRITE_TIMEOUT = Duration.ofMinutes(10);
+
+    private static final int CONNECT_TIMEOUT_SECONDS = 5;
+
+    private final PostgresLocation location;
+    private final HikariDataSource pool;
+    private volatile boolean migrated;
+
+    /** The statements of one transaction. */
+    interface Work<T> {
+        T run(SqlSession sql) throws SQLException;
+    }
+
+    /** Creates the pool without connecting. */
+    PostgresDatabase(PostgresLocation location) {
+        this.location = location;
+        HikariConfig config = new HikariConfig();
+        config.setDataSource(source(location));
+        config.setPoolName("postgres");
+        config.setAutoCommit(false);
+        config.setMaximumPoolSize(MAX_CONNECTIONS);
+        config.setMinimumIdle(0);
+        config.setInitializationFailTimeout(-1);
+        config.setConnectionTimeout(TimeUnit.SECONDS.toMillis(CONNECT_TIMEOUT_SECONDS));
+        config.setValidationTimeout(TimeUnit.SECONDS.toMillis(2));
+        pool = new HikariDataSource(config);
+    }
+
+    private static PGSimpleDataSource source(PostgresLocation location) {
+        PGSimpleDataSource source = new PGSimpleDataSource();
+        source.setUrl("jdbc:" + location.url());
+        source.setUser(location.user());
+        source.setPassword(location.password());
+        source.setApplicationName("trestle");
+        source.setTargetServerType("primary");
+        source.setConnectTimeout(CONNECT_TIMEOUT_SECONDS);
+        source.setSocketTimeout((int) READ_TIMEOUT.toSeconds());
+        source.setTcpKeepAlive(true);
+        source.setReWriteBatchedInserts(true);
+        source.setLogServerErrorDetail(false); // The details of an error can quote a message.
+        return source;
+    }
+
+    /** Migrates the schema and runs a transaction, on a connection of its own that reports a failure at once. */
+    static <T> T once(PostgresLocation location, Work<T> work) throws SQLException {
+        try (Connection connection = source(location).getConnection()) {
+            connection.setAutoCommit(false);
+            SqlSession sql = new SqlSession(connection);
+            PostgresSchema.migrate(sql, PostgresSchema.MIGRATIONS);
+            T result = work.run(sql);
+            connection.commit();
+            return result;
+        } catch (IllegalArgumentException malformed) {
+            throw new SQLException("the driver does not accept the URL; check its ports", malformed);
+        }
+    }
+
+    PostgresLocation location() {
+        return location;
+    }
+
+    /** Runs a transaction. The pool rolls it back if it fails. */
+    <T> T transaction(Duration timeout, Work<T> work) throws SQLException {
+        try (Connection connection = pool.getConnection()) {
+            SqlSession sql = new SqlSession(connection);
+            if (!migrated) {
+                PostgresSchema.migrate(sql, PostgresSchema.MIGRATIONS);
+                connection.commit();
+                migrated = true;
+            }
+            connection.setNetworkTimeout(Runnable::run, (int) timeout.toMillis());
+            T result = work.run(sql);
+            connection.commit();
+            return result;
+        }
+    }
+
+    /** Describes a failure in one line, by the driver's reason instead of the pool's timeout. */
+    static String describe(Throwable failure) {
+        Throwable cause = Failures.cause(failure);
+        if (cause instanceof java.sql.BatchUpdateException batch && batch.getNextException() != null) {
+            cause = batch.getNextException();
+        } else if (cause instanceof java.sql.SQLTransientConnectionException && cause.getCause() != null) {
+            cause = cause.getCause();
+        }
+        Throwable network = cause.getCause();
+        return Failures.describe(cause).lines().findFirst().orElse("").replaceFirst("\\.$", "")
+                + (network instanceof IOException ? " (" + Failures.describe(network) + ")" : "");
+    }
+
+    @Override
+    public void close() {
+        pool.close();
+    }
+}

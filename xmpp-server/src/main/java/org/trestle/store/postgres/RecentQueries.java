@@ -1,0 +1,65 @@
+package org.trestle.store.postgres;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import org.trestle.cluster.api.Failures;
+import org.trestle.store.ArchivePage;
+import org.trestle.store.ArchiveQuery;
+import org.trestle.store.StoreException;
+
+/** Answers a query from the nodes' own records if no evicted record can belong to its result. */
+final class RecentQueries {
+    private RecentQueries() {}
+
+    /**
+     * Completes with the page, or with an empty result if the database must answer.
+     *
+     * @param horizon supplies {@link EvictionHorizon#time}. It is read after the records, because an eviction may intervene
+     */
+    static CompletionStage<Optional<ArchivePage>> answer(
+            ArchiveQuery query, Function<ArchiveQuery, CompletionStage<ArchivePage>> local, LongSupplier horizon) {
+        return local.apply(query)
+                .thenCompose(page -> accept(query, page, local, horizon))
+                .exceptionallyCompose(failure -> horizon.getAsLong() > 0 && isNotFound(failure)
+                        ? CompletableFuture.completedFuture(Optional.empty())
+                        : CompletableFuture.failedFuture(failure));
+    }
+
+    private static boolean isNotFound(Throwable failure) {
+        return Failures.cause(failure) instanceof StoreException refused
+                && refused.reason() == StoreException.Reason.NOT_FOUND;
+    }
+
+    private static CompletionStage<Optional<ArchivePage>> accept(
+            ArchiveQuery query,
+            ArchivePage page,
+            Function<ArchiveQuery, CompletionStage<ArchivePage>> local,
+            LongSupplier horizon) {
+        long from = horizon.getAsLong();
+        if (query.start() >= from || from == 0 || !query.ids().isEmpty()) {
+            return CompletableFuture.completedFuture(Optional.of(page));
+        }
+        // In the remaining cases the nodes may have the page, but cannot count all matching records.
+        Optional<ArchivePage> uncounted = Optional.of(
+                        new ArchivePage(page.records(), page.complete(), ArchivePage.NOT_COUNTED))
+                .filter(any -> !query.counted());
+        if (query.fromEnd()
+                && !page.complete()
+                && !page.records().isEmpty()
+                && page.records().get(0).time() >= from) {
+            return CompletableFuture.completedFuture(uncounted);
+        }
+        String after = query.pageAfter() == null ? query.afterId() : query.pageAfter();
+        return after == null || uncounted.isEmpty()
+                ? CompletableFuture.completedFuture(Optional.empty())
+                : local.apply(ArchiveQuery.of(query.archive())
+                                .ids(List.of(after))
+                                .build())
+                        .thenApply(bound ->
+                                uncounted.filter(any -> bound.records().get(0).time() >= from));
+    }
+}

@@ -1,0 +1,50 @@
+package org.trestle.store.replica;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchivePage;
+import org.trestle.store.ArchiveQuery;
+import org.trestle.store.sqlite.StoreTotals;
+
+/** A second place for archives, which keeps the records that the nodes have evicted from their own copies. Thread-safe. */
+public interface ArchiveTier {
+    /** Answers a query from the nodes' copies, from the tier, or from both. */
+    CompletionStage<ArchivePage> query(ArchiveQuery query, Function<ArchiveQuery, CompletionStage<ArchivePage>> local);
+
+    /** Returns whether the tier may still need the deletions that the nodes would otherwise forget. */
+    boolean needsDeletions();
+
+    /** Lists the archives after the given one. The result is {@code local} unless records have been evicted. */
+    CompletionStage<List<ArchiveName>> archivesAfter(ArchiveName after, int max, List<ArchiveName> local);
+
+    /** Returns the amount of data of one owner, or of all for null. The result is {@code local} unless records have been evicted. */
+    CompletionStage<StoreTotals> totals(@Nullable String owner, StoreTotals local);
+
+    /** Leaves all records on the nodes. */
+    ArchiveTier NONE = new ArchiveTier() {
+        @Override
+        public CompletionStage<ArchivePage> query(
+                ArchiveQuery query, Function<ArchiveQuery, CompletionStage<ArchivePage>> local) {
+            return local.apply(query);
+        }
+
+        @Override
+        public boolean needsDeletions() {
+            return false;
+        }
+
+        @Override
+        public CompletionStage<List<ArchiveName>> archivesAfter(ArchiveName after, int max, List<ArchiveName> local) {
+            return CompletableFuture.completedFuture(local);
+        }
+
+        @Override
+        public CompletionStage<StoreTotals> totals(@Nullable String owner, StoreTotals local) {
+            return CompletableFuture.completedFuture(local);
+        }
+    };
+}

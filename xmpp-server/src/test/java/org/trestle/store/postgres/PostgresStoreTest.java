@@ -1,0 +1,311 @@
+package org.trestle.store.postgres;
+
+import static org.junit.jupiter.api.Assertions.assertEquals;
+import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
+import static org.junit.jupiter.api.Assertions.assertTrue;
+
+import java.io.IOException;
+import java.math.BigInteger;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.List;
+import java.util.Objects;
+import java.util.Random;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.trestle.cluster.api.RecordHead;
+import org.trestle.cluster.api.Tables;
+import org.trestle.store.ArchiveEntry;
+import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchiveQuery;
+import org.trestle.store.ArchiveRecord;
+import org.trestle.store.Store;
+import org.trestle.store.StoreConformance;
+import org.trestle.store.StoreException;
+import org.trestle.store.StoreOperation;
+import org.trestle.store.replica.ReplicatedStore;
+import org.trestle.store.replica.StoreCluster;
+import org.trestle.store.replica.StoreLimits;
+import org.trestle.testing.PostgresServer;
+
+/** The conformance suite with every archived record evicted to a real PostgreSQL, and the behavior that is specific to it. */
+final class PostgresStoreTest extends StoreConformance {
+    private static @Nullable PostgresServer shared;
+
+    private PostgresServer server;
+    private StoreCluster cluster;
+    private ReplicatedStore store;
+    private Tables tables;
+    private PostgresTier tier;
+    private PostgresAdministration administration;
+    private PostgresSettings settings;
+    private PostgresDatabase database;
+
+    @BeforeAll
+    static void startServer() throws IOException {
+        shared = new PostgresServer();
+    }
+
+    @AfterAll
+    static void stopServer() throws IOException {
+        if (shared != null) {
+            shared.close();
+        }
+    }
+
+    @BeforeEach
+    void start(@TempDir Path directory) throws Exception {
+        server = Objects.requireNonNull(shared);
+        server.start();
+        cluster = new StoreCluster(directory, 1);
+        store = cluster.node(0).store;
+        tables = cluster.node(0).tables;
+        tier = new PostgresTier(store, cluster.node(0).cluster, cluster, cluster.node(0).registry);
+        administration = new PostgresAdministration(store, cluster.node(0).cluster);
+        settings = newDatabase();
+        database = new PostgresDatabase(settings.location());
+    }
+
+    @AfterEach
+    void stop() throws Exception {
+        tier.close();
+        database.close();
+        cluster.close();
+    }
+
+    private PostgresSettings newDatabase() throws IOException {
+        return new PostgresSettings(
+                PostgresLocation.of(server.newSchema(), PostgresServer.USER, PostgresServer.PASSWORD), 7);
+    }
+
+    private void enable() throws Exception {
+        if (PostgresSettings.of(tables) == null) {
+            assertTrue(await(tables.commit(administration.prepare(settings, false)))
+                    .applied());
+        }
+    }
+
+    @Override
+    protected Store store() {
+        return store;
+    }
+
+    @Override
+    protected void advance(Duration by) {
+        cluster.advance(by);
+    }
+
+    @Override
+    protected void afterWrite() throws Exception {
+        enable();
+        ArchiveShipper shipper = new ArchiveShipper(store, tables);
+        RecordHead head = Objects.requireNonNull(store.head());
+        long shipped = shipper.shipBatch(database, head, PostgresDatabase.READ_TIMEOUT);
+        assertEquals(head.sequence(), shipped);
+        cluster.runUntil(
+                () -> localRecords() == 0 || (shipper.evict(settings, Long.MAX_VALUE, shipped) && localRecords() == 0));
+    }
+
+    private long localRecords() throws Exception {
+        return await(store.locally(copy -> copy.completeEngine().totals(null).archiveRecords(), 0L));
+    }
+
+    private void write(ArchiveName archive, String... texts) throws Exception {
+        for (String text : texts) {
+            await(store.write()
+                    .append(List.of(new ArchiveEntry(archive, "")), bytes(text))
+                    .commit());
+        }
+    }
+
+    private String read(ArchiveQuery.Builder query) throws Exception {
+        return String.join("", texts(await(store.query(query.build()))));
+    }
+
+    private long inDatabase() throws Exception {
+        return database.transaction(
+                PostgresDatabase.READ_TIMEOUT, sql -> sql.number("SELECT count(*) FROM trestle_records"));
+    }
+
+    @Test
+    void existingArchivesMoveAndAnOutageAffectsOnlyOldHistory() throws Exception {
+        write(ALICE, "a", "b");
+        cluster.advance(Duration.ofDays(8));
+        write(ALICE, "c", "d");
+        List<String> ids = await(store.query(ArchiveQuery.of(ALICE).build())).records().stream()
+                .map(ArchiveRecord::id)
+                .toList();
+        enable();
+        cluster.runUntil(() -> localRecords() == 2);
+        assertEquals(
+                ids,
+                await(store.query(ArchiveQuery.of(ALICE).build())).records().stream()
+                        .map(ArchiveRecord::id)
+                        .toList());
+        assertThrows(PostgresControl.RefusedException.class, () -> administration.disconnect(false));
+
+        server.stop();
+        write(ALICE, "e");
+        await(store.write().remove(ALICE, ids.get(0)).commit());
+        cluster.runUntil(() -> tier.problem() != null);
+        assertEquals("de", read(ArchiveQuery.of(ALICE).pageAfter(ids.get(2))));
+        assertEquals("de", read(ArchiveQuery.of(ALICE).fromEnd(true).max(2)));
+        assertEquals(
+                "cde",
+                read(ArchiveQuery.of(ALICE)
+                        .start(cluster.now().minus(Duration.ofDays(7)).toEpochMilli())));
+        for (ArchiveQuery.Builder old : List.of(
+                ArchiveQuery.of(ALICE),
+                ArchiveQuery.of(ALICE).fromEnd(true),
+                ArchiveQuery.of(ALICE).pageAfter(ids.get(1)))) {
+            assertEquals(StoreException.Reason.UNAVAILABLE, refusal(store.query(old.build())));
+        }
+        cluster.advance(Duration.ofDays(40));
+        Instant end = cluster.now().plus(Duration.ofMinutes(5));
+        cluster.runUntil(() -> cluster.now().isAfter(end));
+        assertEquals(3, localRecords());
+
+        server.start();
+        cluster.runUntil(() -> tier.problem() == null);
+        assertEquals("bcde", read(ArchiveQuery.of(ALICE)));
+    }
+
+    @Test
+    void aQuerySeesWritesThatHaveNotBeenShipped() throws Exception {
+        write(ALICE, "a");
+        write(BOB, "x");
+        afterWrite();
+        write(ALICE, "b");
+        assertEquals("ab", read(ArchiveQuery.of(ALICE)));
+        assertEquals(List.of(ALICE, BOB), await(store.archivesAfter(new ArchiveName("", ""), 10)));
+        assertEquals(2, await(store.totals(ALICE.owner())).archiveRecords());
+        assertEquals(List.of(BOB), await(store.archivesAfter(ALICE, 1)));
+        await(store.write().deleteOwner(ALICE.owner()).commit());
+        assertEquals("", read(ArchiveQuery.of(ALICE)));
+        assertEquals(1, inDatabase());
+    }
+
+    @Test
+    void retentionAndQuotasApplyToEvictedRecords() throws Exception {
+        write(BOB, "x");
+        cluster.advance(Duration.ofDays(20));
+        write(ALICE, "a", "b", "c", "d", "e");
+        afterWrite();
+        long threeRecords = 3 * (1 + PostgresWriter.RECORD_OVERHEAD_BYTES);
+        await(new StoreLimits(10, threeRecords, 1 << 20, 0, 0).save(tables));
+        cluster.runUntil(() -> inDatabase() == 3);
+        assertEquals("cde", read(ArchiveQuery.of(ALICE)));
+        assertEquals(new PostgresControl.Usage(1, 3, threeRecords, 0), administration.inspect(settings.location()));
+    }
+
+    @Test
+    void lostCommitsAreShippedAgainAndLostEvictedRecordsAreReported() throws Exception {
+        write(ALICE, "a");
+        afterWrite();
+        long checkpoint = Objects.requireNonNull(store.head()).sequence();
+        write(ALICE, "b");
+        assertEquals("ab", read(ArchiveQuery.of(ALICE)));
+        rewind(checkpoint);
+        assertEquals("ab", read(ArchiveQuery.of(ALICE)));
+
+        rewind(0);
+        assertEquals(
+                StoreException.Reason.UNAVAILABLE,
+                refusal(store.query(ArchiveQuery.of(ALICE).build())));
+        assertTrue(String.valueOf(tier.problem()).contains("already evicted"));
+        assertThrows(PostgresControl.RefusedException.class, () -> administration.prepare(settings, false));
+        await(tables.commit(administration.prepare(settings, true)));
+        cluster.runUntil(() -> tier.problem() == null);
+        assertEquals("b", read(ArchiveQuery.of(ALICE)));
+    }
+
+    /** Puts the database back to an earlier operation, as a failover to a lagging replica does. */
+    private void rewind(long sequence) throws SQLException {
+        database.transaction(PostgresDatabase.READ_TIMEOUT, sql -> {
+            sql.update("UPDATE trestle_progress SET shipped = ?", sequence);
+            sql.update("DELETE FROM trestle_records WHERE sequence > ?", sequence);
+            return true;
+        });
+    }
+
+    @Test
+    void anotherClusterCannotUseTheDatabase(@TempDir Path directory) throws Exception {
+        write(ALICE, "a");
+        afterWrite();
+        try (StoreCluster other = new StoreCluster(directory, 1)) {
+            await(other.node(0).store.write().add(new StoreOperation.Clear()).commit());
+            assertThrows(
+                    PostgresControl.RefusedException.class,
+                    () -> new PostgresAdministration(other.node(0).store, other.node(0).cluster)
+                            .prepare(settings, true));
+            ArchiveShipper intruder = new ArchiveShipper(other.node(0).store, other.node(0).tables);
+            assertThrows(
+                    SQLException.class,
+                    () -> intruder.shipBatch(
+                            database,
+                            Objects.requireNonNull(other.node(0).store.head()),
+                            PostgresDatabase.READ_TIMEOUT));
+        }
+        assertEquals("a", read(ArchiveQuery.of(ALICE)));
+    }
+
+    @Test
+    void storesAnyIdAndPeer() throws Exception {
+        String odd = "\0'😀" + new BigInteger(40_000, new Random(1)).toString(36);
+        await(store.write()
+                .importRecord(new ArchiveEntry(ALICE, odd), odd, 0, bytes("a"))
+                .commit());
+        afterWrite();
+        assertEquals("a", read(ArchiveQuery.of(ALICE).ids(List.of(odd)).peer(odd)));
+    }
+
+    @Test
+    void migratesTheSchemaAndRefusesANewerOne() throws Exception {
+        List<String> next = Stream.concat(
+                        PostgresSchema.MIGRATIONS.stream(),
+                        Stream.of("ALTER TABLE trestle_archives ADD COLUMN note text"))
+                .toList();
+        assertEquals(next.size(), database.<Long>transaction(PostgresDatabase.READ_TIMEOUT, sql -> {
+            PostgresSchema.migrate(sql, next);
+            PostgresSchema.migrate(sql, next);
+            return sql.number("SELECT count(*) FROM trestle_migrations");
+        }));
+        assertTrue(String.valueOf(assertThrows(PostgresControl.RefusedException.class, this::enable)
+                        .getMessage())
+                .contains("upgrade this node"));
+    }
+
+    @Test
+    void errorsNameTheCauseButNoSecret() {
+        PostgresSettings wrong = new PostgresSettings(
+                new PostgresLocation(settings.location().url(), PostgresServer.USER, "hunter2"), 7);
+        String message = String.valueOf(
+                assertThrows(PostgresControl.RefusedException.class, () -> administration.prepare(wrong, false))
+                        .getMessage());
+        assertTrue(message.contains("password authentication failed") && !message.contains("hunter2"), message);
+        for (String url : List.of(
+                "postgres://u:hunter2@h/d",
+                "postgresql://h/d?password=hunter2",
+                "postgresql://h/d?socketFactory=hunter2",
+                "postgresql://hunter2",
+                "mysql://h/hunter2")) {
+            assertFalse(String.valueOf(
+                            assertThrows(IllegalArgumentException.class, () -> PostgresLocation.of(url, "u", ""))
+                                    .getMessage())
+                    .contains("hunter2"));
+        }
+        assertEquals(
+                "postgresql://a:5433,[::1]/d?sslmode=require",
+                PostgresLocation.of(" JDBC:PostgreSQL://a:5433,[::1]/d?sslmode=require\n", "u", "")
+                        .url());
+    }
+}
