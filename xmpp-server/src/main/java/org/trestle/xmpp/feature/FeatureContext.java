@@ -97,6 +97,13 @@ public interface FeatureContext {
     /** Closes the subscription when the server stops, after its streams have ended. */
     void untilClosed(Subscription subscription);
 
+    /**
+     * Like {@link #untilClosed}, for a subscription that delivers stanzas from the log to sessions. It stays open while
+     * the whole node stops, because the node hands its sessions over to resuming clients until it has left the cluster,
+     * and a session's new node delivers only the entries that follow the move.
+     */
+    void whileSessionsRemain(Subscription subscription);
+
     /** Supplies the sorted domains of the components that are connected to any node. */
     Supplier<List<String>> components();
 

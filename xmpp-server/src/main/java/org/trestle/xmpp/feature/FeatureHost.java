@@ -63,6 +63,7 @@ public final class FeatureHost implements LocalServices, StreamFeatures, Feature
     private volatile Predicate<String> reserved = domain -> false;
     private final StreamContributions offers = new StreamContributions();
     private final List<Subscription> subscriptions = new CopyOnWriteArrayList<>();
+    private final List<Subscription> logDeliveries = new CopyOnWriteArrayList<>();
 
     /** Installs the features in order. */
     public FeatureHost(
@@ -265,8 +266,17 @@ public final class FeatureHost implements LocalServices, StreamFeatures, Feature
         subscriptions.add(subscription);
     }
 
-    /** Closes the features' subscriptions. */
-    public void close() {
+    @Override
+    public void whileSessionsRemain(Subscription subscription) {
+        logDeliveries.add(subscription);
+    }
+
+    /** Closes the features' subscriptions; see {@link #whileSessionsRemain} for those that a stopping node keeps. */
+    public void close(boolean nodeStopping) {
+        if (!nodeStopping) {
+            logDeliveries.forEach(Subscription::close);
+            logDeliveries.clear();
+        }
         subscriptions.forEach(Subscription::close);
         subscriptions.clear();
     }

@@ -390,7 +390,7 @@ final class ServerCore {
         if (!nodeStopping) {
             failover.close(); // A stopping node keeps replicating, because stanzas can still arrive for its sessions.
         }
-        features.close();
+        features.close(nodeStopping);
         guests.close();
         guestSessions.close();
     }

@@ -59,6 +59,24 @@ final class SessionFailoverInRoomsTest extends ReplicatedClusterFixture {
         again.expectMessage("4");
     }
 
+    /** The node has closed its XMPP server but is still a member, so it hands the session over itself. */
+    @Test
+    void aStoppingNodeHandsOverTheRoomMessagesThatFollowItsShutdown() throws Exception {
+        enter(bob);
+        enter(alice);
+        bob.expectPresence(Presence.Type.AVAILABLE, Jid.of(ROOM + "/alice"));
+        String id = enabled(alice);
+        cluster.node(0).core.close("the node stops", true);
+        cluster.settle();
+        cluster.node(0).core.closeRouter(true);
+        bob.message(Message.Type.GROUPCHAT, ROOM, "1");
+        bob.expectMessage("1");
+        Peer again = resumed(alice, 2, id, 0, 0);
+        bob.message(Message.Type.GROUPCHAT, ROOM, "2");
+        again.expectMessage("1");
+        again.expectMessage("2");
+    }
+
     @Test
     void equalMessagesWithOneIdAreAllDeliveredAfterAResumption() throws Exception {
         enter(bob);

@@ -37,7 +37,7 @@ public final class AccountArchiveFeature implements Feature {
         ArchivePolicy policy = new ArchivePolicy(context, preferences);
         AccountArchiveStore store = new AccountArchiveStore(context.services(), context.storedMessages());
         context.untilClosed(store::close);
-        context.untilClosed(context.services().store().listen(new ArchiveFeed(context, store)));
+        context.whileSessionsRemain(context.services().store().listen(new ArchiveFeed(context, store)));
         context.route().archiver(new AccountArchiver(context, policy, store));
         context.discovery()
                 .accountInfo(jid -> Jid.parse(jid) instanceof BareJid account && policy.hasArchive(account)

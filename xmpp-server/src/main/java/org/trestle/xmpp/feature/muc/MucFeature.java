@@ -130,7 +130,7 @@ public final class MucFeature implements Feature {
                         .toList());
 
         context.services().endpoints().trackCommits(session -> lastNumber(store, session));
-        context.untilClosed(log.follow(
+        context.whileSessionsRemain(log.follow(
                 (live, events) -> {
                     broadcaster.broadcast(live, events);
                     cleanup.onEvents(live, events);
