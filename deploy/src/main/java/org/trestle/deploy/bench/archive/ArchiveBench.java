@@ -76,7 +76,7 @@ public final class ArchiveBench {
         List<XmppBenchmarkServer> servers = new ArrayList<>();
         for (String name : arguments.choices("--servers", "one-node", "three-nodes", "prosody", "ejabberd")) {
             for (Archives archives : List.of(Archives.DEFAULT_STORE, Archives.SQLITE)) {
-                ServerSettings settings = new ServerSettings(false, archives);
+                ServerSettings settings = new ServerSettings(false, archives, 0);
                 switch (name) {
                     case "one-node" -> servers.add(new TrestleXmppServer(distribution, directory, 1, settings));
                     case "prosody" -> servers.add(new ProsodyServer(directory, settings));

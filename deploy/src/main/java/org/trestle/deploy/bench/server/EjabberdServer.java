@@ -50,13 +50,14 @@ public final class EjabberdServer implements XmppBenchmarkServer {
         Path key = directory.resolve("bench.key");
         Path certificate = directory.resolve("bench.crt");
         Path both = directory.resolve("bench.pem");
-        SelfSignedCertificate.create(key, certificate, DOMAIN);
+        SelfSignedCertificate.create(key, certificate, settings.domain());
         SelfSignedCertificate.join(key, certificate, both);
         Path config = directory.resolve("ejabberd.yml");
         Files.writeString(
                 config,
                 String.format(
-                        Locale.ROOT, """
+                        Locale.ROOT,
+                        """
                 hosts: ["%1$s"]
                 loglevel: warning
                 certfiles: ["%2$s"]
@@ -67,19 +68,20 @@ public final class EjabberdServer implements XmppBenchmarkServer {
                     who: all
                     what: "*"
                 listen:
-                  - { port: %3$d, ip: "127.0.0.1", module: ejabberd_c2s, starttls: true, starttls_required: false,
+                  - { port: %3$d, ip: "%9$s", module: ejabberd_c2s, starttls: true, starttls_required: false,
                       max_stanza_size: 262144, backlog: 1024 }
                   - port: %4$d
-                    ip: "127.0.0.1"
+                    ip: "%9$s"
                     module: ejabberd_service
                     global_routes: false
                     access: all
                     hosts:
                       "bridge1.%1$s": { password: "%5$s" }
                       "bridge2.%1$s": { password: "%5$s" }
-                  - { port: %6$d, ip: "127.0.0.1", module: ejabberd_http, request_handlers: { /api: mod_http_api } }
-                  - { port: %7$d, ip: "127.0.0.1", module: ejabberd_http, tls: true, backlog: 1024,
+                  - { port: %6$d, ip: "%9$s", module: ejabberd_http, request_handlers: { /api: mod_http_api } }
+                  - { port: %7$d, ip: "%9$s", module: ejabberd_http, tls: true, backlog: 1024,
                       request_handlers: { /xmpp-websocket: ejabberd_http_ws } }
+                  %10$s
                 shaper_rules: { max_user_sessions: 100000 }
                 modules:
                   mod_adhoc: {}
@@ -101,10 +103,30 @@ public final class EjabberdServer implements XmppBenchmarkServer {
                   mod_stream_mgmt: {}
                   mod_vcard: {}
                   mod_version: {}
+                  %11$s
                   %8$s
-                """, DOMAIN, both, CLIENTS, COMPONENTS, SECRET, HTTP, WEB, archiveOptions()));
+                """,
+                        settings.domain(),
+                        both,
+                        CLIENTS,
+                        COMPONENTS,
+                        SECRET,
+                        HTTP,
+                        WEB,
+                        archiveOptions(),
+                        settings.host(0),
+                        federationOptions(),
+                        settings.federates() ? "mod_s2s_dialback: {}" : ""));
         rostersCreated = false;
         startAgain();
+    }
+
+    /** Returns the last listener of the configuration, and the options that it needs. */
+    private String federationOptions() {
+        return settings.federates()
+                ? "- { port: 5269, ip: \"" + settings.host(0)
+                        + "\", module: ejabberd_s2s_in }\ns2s_use_starttls: required"
+                : "";
     }
 
     /** Returns the last module of the configuration, and the options that it needs. */
@@ -126,7 +148,7 @@ public final class EjabberdServer implements XmppBenchmarkServer {
                 "erl",
                 "-noinput",
                 "-sname",
-                "bench@localhost",
+                "bench" + settings.site() + "@localhost",
                 "-pa",
                 libraries(),
                 "-mnesia",
@@ -149,10 +171,10 @@ public final class EjabberdServer implements XmppBenchmarkServer {
         builder.environment().put("HOME", directory.toString());
         builder.environment().put("ERL_MAX_PORTS", "262144");
         process.start(builder, log);
-        process.awaitPort(new InetSocketAddress("127.0.0.1", HTTP));
+        process.awaitPort(new InetSocketAddress(settings.host(0), HTTP));
         process.awaitPort(clients());
         process.awaitPort(components());
-        process.awaitPort(new InetSocketAddress("127.0.0.1", READY));
+        process.awaitPort(new InetSocketAddress(settings.host(0), READY));
     }
 
     /**
@@ -162,11 +184,18 @@ public final class EjabberdServer implements XmppBenchmarkServer {
     private String createAccounts() {
         String names =
                 settings.accounts().stream().map(name -> "<<\"" + name + "\">>").collect(Collectors.joining(","));
-        return String.format(Locale.ROOT, """
+        return String.format(
+                Locale.ROOT,
+                """
                 Host = <<"%s">>, Keys = ejabberd_auth:password_to_scram(Host, <<"%s">>),
                 [ok = mnesia:dirty_write({passwd, {User, Host}, Keys}) || User <- [%s]],
-                spawn(fun() -> {ok, _} = gen_tcp:listen(%d, [{ip, {127,0,0,1}}, {reuseaddr, true}]), timer:sleep(infinity) end).
-                """, DOMAIN, PASSWORD, names, READY);
+                spawn(fun() -> {ok, _} = gen_tcp:listen(%d, [{ip, {%s}}, {reuseaddr, true}]), timer:sleep(infinity) end).
+                """,
+                settings.domain(),
+                PASSWORD,
+                names,
+                READY,
+                settings.host(0).replace('.', ','));
     }
 
     @Override
@@ -180,15 +209,16 @@ public final class EjabberdServer implements XmppBenchmarkServer {
             call(
                     "push_roster",
                     "{\"file\":\"%s\",\"user\":\"%s\",\"host\":\"%s\"}"
-                            .formatted(file, RosterAccounts.name(i), DOMAIN));
+                            .formatted(file, RosterAccounts.name(i), settings.domain()));
         }
         rostersCreated = true;
     }
 
     /** Returns a roster as the Erlang term that push_roster reads: user, server, group and name. */
-    private static String roster(int number) {
+    private String roster(int number) {
         return RosterAccounts.of(number).stream()
-                .map(contact -> "{\"%s\", \"%s\", \"\", \"\"}".formatted(RosterAccounts.name(contact), DOMAIN))
+                .map(contact ->
+                        "{\"%s\", \"%s\", \"\", \"\"}".formatted(RosterAccounts.name(contact), settings.domain()))
                 .collect(Collectors.joining(",\n", "[", "].\n"));
     }
 
@@ -206,7 +236,7 @@ public final class EjabberdServer implements XmppBenchmarkServer {
     private void call(String command, String arguments) throws IOException {
         try {
             HttpResponse<String> answer = http.send(
-                    HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + HTTP + "/api/" + command))
+                    HttpRequest.newBuilder(URI.create("http://" + settings.host(0) + ":" + HTTP + "/api/" + command))
                             .header("Content-Type", "application/json")
                             .POST(HttpRequest.BodyPublishers.ofString(arguments))
                             .build(),
@@ -247,16 +277,16 @@ public final class EjabberdServer implements XmppBenchmarkServer {
 
     @Override
     public InetSocketAddress clients() {
-        return new InetSocketAddress("127.0.0.1", CLIENTS);
+        return new InetSocketAddress(settings.host(0), CLIENTS);
     }
 
     @Override
     public InetSocketAddress webSockets() {
-        return new InetSocketAddress("127.0.0.1", WEB);
+        return new InetSocketAddress(settings.host(0), WEB);
     }
 
     @Override
     public InetSocketAddress components() {
-        return new InetSocketAddress("127.0.0.1", COMPONENTS);
+        return new InetSocketAddress(settings.host(0), COMPONENTS);
     }
 }

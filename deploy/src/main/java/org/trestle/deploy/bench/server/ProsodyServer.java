@@ -46,7 +46,8 @@ public final class ProsodyServer implements XmppBenchmarkServer {
     public void start() throws IOException {
         ServerProcess.recreateDirectory(directory);
         // Write the accounts in Prosody's own format: one file per user, in the domain's directory.
-        Path accounts = Files.createDirectories(directory.resolve("data/bench%2etest/accounts"));
+        Path accounts = Files.createDirectories(
+                directory.resolve("data/" + settings.domain().replace(".", "%2e") + "/accounts"));
         String credentials = credentials();
         for (String name : settings.accounts()) {
             Files.writeString(accounts.resolve(name + ".dat"), credentials);
@@ -57,7 +58,7 @@ public final class ProsodyServer implements XmppBenchmarkServer {
         }
         Path key = directory.resolve("bench.key");
         Path certificate = directory.resolve("bench.crt");
-        SelfSignedCertificate.create(key, certificate, DOMAIN);
+        SelfSignedCertificate.create(key, certificate, settings.domain());
         Path config = directory.resolve("prosody.cfg.lua");
         Files.writeString(
                 config,
@@ -68,21 +69,21 @@ public final class ProsodyServer implements XmppBenchmarkServer {
                 data_path = "%1$s/data"
                 pidfile = "%1$s/pid"
                 log = { warn = "%1$s/prosody.log" }
-                interfaces = { "127.0.0.1" }
+                interfaces = { "%11$s" }
                 c2s_ports = { %2$d }
-                s2s_ports = { }
                 component_ports = { %3$d }
-                component_interfaces = { "127.0.0.1" }
+                component_interfaces = { "%11$s" }
                 http_ports = { }
                 https_ports = { %8$d }
-                https_interfaces = { "127.0.0.1" }
+                https_interfaces = { "%11$s" }
                 https_ssl = { key = "%4$s"; certificate = "%5$s" }
                 http_default_host = "%6$s"
                 http_paths = { websocket = "/xmpp-websocket" }
                 network_settings = { tcp_backlog = 1024 }
                 modules_enabled = { "disco"; "roster"; "saslauth"; "tls"; "blocklist"; "carbons"; "limits"; "pep";
-                  "private"; "smacks"; "vcard4"; "vcard_legacy"; "ping"; "register"; "time"; "uptime"; "version"; "websocket" }
-                modules_disabled = { "s2s"; "limits" }
+                  "private"; "smacks"; "vcard4"; "vcard_legacy"; "ping"; "register"; "time"; "uptime"; "version"; "websocket";
+                  %12$s }
+                modules_disabled = { "limits"; %13$s }
                 c2s_require_encryption = false
                 allow_unencrypted_plain_auth = false
                 authentication = "internal_hashed"
@@ -101,7 +102,7 @@ public final class ProsodyServer implements XmppBenchmarkServer {
                         COMPONENTS,
                         key,
                         certificate,
-                        DOMAIN,
+                        settings.domain(),
                         SECRET,
                         WEB,
                         ROOMS,
@@ -109,7 +110,10 @@ public final class ProsodyServer implements XmppBenchmarkServer {
                             case OFF -> "";
                             case DEFAULT_STORE -> "modules_enabled = { 'mam' }";
                             case SQLITE -> "modules_enabled = { 'mam' }; storage = { archive = 'sql' }";
-                        }));
+                        },
+                        settings.host(0),
+                        settings.federates() ? "'dialback'" : "",
+                        settings.federates() ? "" : "'s2s'"));
         startAgain();
     }
 
@@ -188,16 +192,16 @@ public final class ProsodyServer implements XmppBenchmarkServer {
 
     @Override
     public InetSocketAddress clients() {
-        return new InetSocketAddress("127.0.0.1", CLIENTS);
+        return new InetSocketAddress(settings.host(0), CLIENTS);
     }
 
     @Override
     public InetSocketAddress webSockets() {
-        return new InetSocketAddress("127.0.0.1", WEB);
+        return new InetSocketAddress(settings.host(0), WEB);
     }
 
     @Override
     public InetSocketAddress components() {
-        return new InetSocketAddress("127.0.0.1", COMPONENTS);
+        return new InetSocketAddress(settings.host(0), COMPONENTS);
     }
 }

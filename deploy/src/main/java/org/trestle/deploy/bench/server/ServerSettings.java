@@ -10,8 +10,9 @@ import java.util.stream.Stream;
  * @param singleAddress whether the server must accept clients without TLS that all come from one address. Such a server
  *     also has the {@link RosterAccounts}.
  * @param archives whether and where the server archives messages between accounts (XEP-0313)
+ * @param site 1 or 2 for the two servers that federate with each other, or 0 for a server without federation
  */
-public record ServerSettings(boolean singleAddress, Archives archives) {
+public record ServerSettings(boolean singleAddress, Archives archives, int site) {
     /** The store for archived messages. Trestle's default store is SQLite. */
     public enum Archives {
         OFF,
@@ -19,8 +20,27 @@ public record ServerSettings(boolean singleAddress, Archives archives) {
         SQLITE
     }
 
-    public static final ServerSettings SINGLE_ADDRESS = new ServerSettings(true, Archives.OFF);
-    public static final ServerSettings WITHOUT_ARCHIVES = new ServerSettings(false, Archives.OFF);
+    public static final ServerSettings SINGLE_ADDRESS = new ServerSettings(true, Archives.OFF, 0);
+    public static final ServerSettings WITHOUT_ARCHIVES = new ServerSettings(false, Archives.OFF, 0);
+
+    boolean federates() {
+        return site != 0;
+    }
+
+    /** Returns the settings of the server with which this one federates. */
+    ServerSettings remote() {
+        return new ServerSettings(singleAddress, archives, 3 - site);
+    }
+
+    /** Returns the address of a node, counted from 0. */
+    String host(int node) {
+        return "127.0." + site + "." + (node + 1);
+    }
+
+    /** Returns the domain. That of a federating server is its IP address, so that no server needs DNS. */
+    public String domain() {
+        return federates() ? host(0) : XmppBenchmarkServer.DOMAIN;
+    }
 
     /** Returns the local parts of all accounts. */
     List<String> accounts() {

@@ -29,6 +29,9 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
     private static final int CLUSTER = 25290;
     private static final String SINGLE_ADDRESS_OPTIONS =
             "clients.plain-on-loopback = true, limits.unauthenticated-per-address = 1000";
+    /** The highest value of the rate limits of federation. The peers run without rate limits too. */
+    private static final String UNLIMITED = "4194304";
+
     private static final int UNCOMMIT_MILLIS = 1500;
     private static final Pattern TOKEN = Pattern.compile("trestle-[A-Za-z0-9_-]+");
 
@@ -87,7 +90,7 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
         ServerProcess.recreateDirectory(directory);
         rostersCreated = false;
         startAgain();
-        runCommand(0, "", "domain", DOMAIN);
+        runCommand(0, "", "domain", settings.domain());
         if (nodes.size() > 1) {
             runCommand(0, "", "cluster", "initialize");
         }
@@ -96,17 +99,25 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
             if (!token.find()) {
                 throw new IOException("no token in the answer to invite");
             }
-            runCommand(i, "", "cluster", "join", host(0) + ":" + CLUSTER, token.group(), "--force");
+            runCommand(i, "", "cluster", "join", settings.host(0) + ":" + CLUSTER, token.group(), "--force");
         }
         StringBuilder users = new StringBuilder();
         for (String account : settings.accounts()) {
-            users.append("%s@%s,%s%n".formatted(account, DOMAIN, PASSWORD));
+            users.append("%s@%s,%s%n".formatted(account, settings.domain(), PASSWORD));
         }
         Path csv = directory.resolve("users.csv");
         Files.writeString(csv, users);
         runCommand(0, "", "user", "import", csv.toString());
         for (int i = 1; i <= 2; i++) {
             runCommand(0, SECRET + "\n", "callbridge", "add-secret", "bridge" + i, "--secret-file", "-");
+        }
+        if (settings.federates()) {
+            String remote = settings.remote().domain();
+            runCommand(0, "", "federation", "mode", "allow-list");
+            runCommand(0, "", "federation", "allow", remote, "--route", remote, "--any-certificate");
+            for (String limit : List.of("rate-kib", "total-rate-kib", "stored-mib", "total-stored-mib")) {
+                runCommand(0, "", "federation", "limit", limit, UNLIMITED);
+            }
         }
     }
 
@@ -133,7 +144,7 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
             launch(i);
         }
         for (int i = 0; i < nodes.size(); i++) {
-            nodes.get(i).awaitPort(new InetSocketAddress(host(i), COMPONENTS));
+            nodes.get(i).awaitPort(new InetSocketAddress(settings.host(i), COMPONENTS));
         }
     }
 
@@ -152,7 +163,7 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
                 }
                 """,
                         data(node),
-                        host(node),
+                        settings.host(node),
                         CLIENTS,
                         COMPONENTS,
                         CLUSTER,
@@ -194,10 +205,6 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
 
     private Path data(int node) {
         return directory.resolve("data" + node);
-    }
-
-    private static String host(int node) {
-        return "127.0.0." + (node + 1);
     }
 
     /** Runs a command of the program {@code trestle} on the first node. */
@@ -260,17 +267,17 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
 
     @Override
     public InetSocketAddress clients() {
-        return new InetSocketAddress(host(0), CLIENTS);
+        return new InetSocketAddress(settings.host(0), CLIENTS);
     }
 
     @Override
     public InetSocketAddress webSockets() {
-        return new InetSocketAddress(host(0), WEB);
+        return new InetSocketAddress(settings.host(0), WEB);
     }
 
     @Override
     public InetSocketAddress components() {
-        return new InetSocketAddress(host(0), COMPONENTS);
+        return new InetSocketAddress(settings.host(0), COMPONENTS);
     }
 
     @Override
@@ -280,18 +287,18 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
 
     @Override
     public InetSocketAddress otherClients() {
-        return new InetSocketAddress(host(nodes.size() - 1), CLIENTS);
+        return new InetSocketAddress(settings.host(nodes.size() - 1), CLIENTS);
     }
 
     @Override
     public List<InetSocketAddress> clientsOfAll() {
         return IntStream.range(0, nodes.size())
-                .mapToObj(node -> new InetSocketAddress(host(node), CLIENTS))
+                .mapToObj(node -> new InetSocketAddress(settings.host(node), CLIENTS))
                 .toList();
     }
 
     @Override
     public InetSocketAddress otherComponents() {
-        return new InetSocketAddress(host(nodes.size() - 1), COMPONENTS);
+        return new InetSocketAddress(settings.host(nodes.size() - 1), COMPONENTS);
     }
 }
