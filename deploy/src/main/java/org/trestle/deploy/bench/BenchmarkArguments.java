@@ -47,6 +47,11 @@ public final class BenchmarkArguments {
         return chosen;
     }
 
+    /** Returns the arguments that have not been consumed yet, as a command line. */
+    String remaining() {
+        return String.join(" ", remaining);
+    }
+
     /** Rejects the arguments that no other method has consumed. */
     public void requireConsumed() {
         if (!remaining.isEmpty()) {

@@ -54,12 +54,14 @@ public record BenchmarkPage(String name, String title, String conditions, String
     /** Measures or reads the results, and writes the page. */
     public Results run(Path distribution, Path scratch, BenchmarkArguments arguments, Planner planner)
             throws IOException {
-        Measurement measurement = planner.plan(distribution, scratch, arguments);
         Path output = Path.of(arguments.text("--output", "docs/bench"));
+        String given = arguments.remaining();
+        Measurement measurement = planner.plan(distribution, scratch, arguments);
         boolean redraw = arguments.flag("--redraw");
         arguments.requireConsumed();
         Results results = redraw ? BenchmarkRunner.read(output, name) : measurement.run();
         if (!redraw) {
+            results.note("options", given);
             results.note("host", HostDescription.describe());
             results.note("load", HostDescription.loadAverage());
         }
@@ -69,7 +71,8 @@ public record BenchmarkPage(String name, String title, String conditions, String
 
     /** Writes the page, the chart and the raw results. */
     public void write(Path directory, Results results) throws IOException {
-        String preface = FACT.matcher("Measured with `deploy/bench " + name + "` " + HOST + "\n\n" + conditions)
+        String command = ("deploy/bench " + name + " " + results.fact("options")).strip();
+        String preface = FACT.matcher("Measured with `" + command + "` " + HOST + "\n\n" + conditions)
                 .replaceAll(fact -> Matcher.quoteReplacement(results.fact(fact.group(1))));
         BenchmarkRunner.write(directory, name, title, preface, results);
     }

@@ -45,6 +45,16 @@ public final class ServerProcess {
         }
     }
 
+    /** Waits until the file exists. Throws if the process exits or a minute passes. */
+    public void awaitFile(Path file) throws IOException {
+        long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(START_SECONDS);
+        while (!Files.exists(file)) {
+            if (process == null || awaitExit(process, 100) || System.nanoTime() > until) {
+                throw new IOException(file + " was not created; see " + log);
+            }
+        }
+    }
+
     /** Sends SIGTERM and then SIGKILL to the process and its descendants. Does nothing if it is not running. */
     public void stop() throws IOException {
         Process running = process;

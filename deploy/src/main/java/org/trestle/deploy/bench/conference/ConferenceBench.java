@@ -36,6 +36,7 @@ public final class ConferenceBench {
               --storm-sessions N sessions whose node is killed (default 10000)
               --idle-clients N   idle clients (default as many as the descriptor limit allows, at most 100000)
               --rooms N          rooms that the idle clients create (default 20000)
+              --scale-servers LIST  servers that run the workload scale, which takes the longest (default all)
             """);
 
     private ConferenceBench() {}
@@ -75,7 +76,7 @@ public final class ConferenceBench {
             workloads.add(new ReconnectStormWorkload(options.stormSessions()));
         }
         if (options.runs("scale")) {
-            workloads.add(new ScaleWorkload(options.idleClients(), options.rooms()));
+            workloads.add(new ScaleWorkload(options.idleClients(), options.rooms(), options.scaleServers()));
         }
         Results results = new BenchmarkRunner(System.out).run(servers, workloads, 1);
         results.note("seconds", options.seconds());

@@ -14,7 +14,8 @@ record ConferenceOptions(
         int chatClients,
         int stormSessions,
         int idleClients,
-        int rooms) {
+        int rooms,
+        List<String> scaleServers) {
 
     private static final int MAX_IDLE_CLIENTS = 100_000;
     /** The descriptors that the load generator and a server need for other purposes than clients. */
@@ -29,7 +30,8 @@ record ConferenceOptions(
                 arguments.number("--chat-clients", 1000, 2),
                 arguments.number("--storm-sessions", 10_000, 1),
                 arguments.number("--idle-clients", possibleClients(), 10),
-                arguments.number("--rooms", 20_000, 0));
+                arguments.number("--rooms", 20_000, 0),
+                arguments.choices("--scale-servers", "trestle", "prosody", "ejabberd"));
     }
 
     private static int possibleClients() {

@@ -23,8 +23,10 @@ final class ScaleWorkload implements Workload<XmppBenchmarkServer> {
 
     private final int clients;
     private final int rooms;
+    private final List<String> servers;
 
-    ScaleWorkload(int clients, int rooms) {
+    ScaleWorkload(int clients, int rooms, List<String> servers) {
+        this.servers = servers;
         this.clients = clients;
         this.rooms = rooms;
     }
@@ -42,6 +44,11 @@ final class ScaleWorkload implements Workload<XmppBenchmarkServer> {
     @Override
     public boolean needsFreshServer() {
         return true;
+    }
+
+    @Override
+    public boolean appliesTo(XmppBenchmarkServer server) {
+        return servers.stream().anyMatch(server.name().toLowerCase(Locale.ROOT)::startsWith);
     }
 
     @Override

@@ -111,6 +111,9 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
         for (int i = 1; i <= 2; i++) {
             runCommand(0, SECRET + "\n", "callbridge", "add-secret", "bridge" + i, "--secret-file", "-");
         }
+        if (settings.archives() == ServerSettings.Archives.OFF && hasArchives()) {
+            runCommand(0, "", "archive", "off");
+        }
         if (settings.federates()) {
             String remote = settings.remote().domain();
             runCommand(0, "", "federation", "mode", "allow-list");
@@ -118,6 +121,13 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
             for (String limit : List.of("rate-kib", "total-rate-kib", "stored-mib", "total-stored-mib")) {
                 runCommand(0, "", "federation", "limit", limit, UNLIMITED);
             }
+        }
+    }
+
+    /** Returns false for a baseline from before message archives, which came with SQLite. */
+    private boolean hasArchives() throws IOException {
+        try (Stream<Path> libraries = Files.list(distribution.resolve("lib"))) {
+            return libraries.anyMatch(file -> file.getFileName().toString().startsWith("sqlite"));
         }
     }
 
@@ -145,6 +155,7 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
         }
         for (int i = 0; i < nodes.size(); i++) {
             nodes.get(i).awaitPort(new InetSocketAddress(settings.host(i), COMPONENTS));
+            nodes.get(i).awaitFile(data(i).resolve("admin.sock"));
         }
     }
 
