@@ -41,6 +41,8 @@ import org.trestle.node.federation.FederationCapability;
 import org.trestle.node.jitsi.JitsiCommands;
 import org.trestle.node.ldap.LdapCommands;
 import org.trestle.node.ldap.LdapService;
+import org.trestle.node.migration.MigrationCommands;
+import org.trestle.node.migration.MigrationServices;
 import org.trestle.node.pki.CertificateValidator;
 import org.trestle.node.pki.IdentityLoader;
 import org.trestle.node.pki.PkiCommands;
@@ -106,6 +108,7 @@ final class Capabilities {
             BackupCommands.Dependencies backup,
             StoreCommands store,
             PostgresCommands postgres,
+            MigrationServices migration,
             NodeDrain drain,
             SupportCommands.Dependencies support,
             EdgeCapability edges,
@@ -175,6 +178,7 @@ final class Capabilities {
                 new BackupCommands(dependencies.backup()),
                 dependencies.store(),
                 dependencies.postgres(),
+                new MigrationCommands(dependencies.migration()),
                 new DrainCommands(dependencies.drain()),
                 dependencies.edges(),
                 dependencies.uploads(),
@@ -236,6 +240,7 @@ final class Capabilities {
         all.addAll(BackupCommands.definitions());
         all.addAll(StoreCommands.definitions());
         all.addAll(PostgresCommands.definitions());
+        all.addAll(MigrationCommands.definitions());
         all.addAll(DrainCommands.definitions());
         all.addAll(EdgeCommands.definitions());
         all.addAll(UploadCommands.definitions());

@@ -210,6 +210,18 @@ final class DialoguesTest {
             case "a certificate and locked keys in the file area" -> copyKeys(data, "inspected.crt", "pkcs8.key");
             case "a file users.csv" ->
                 Files.writeString(data.resolve("users.csv"), "bob@example.com,secret\ncarol@example.com,secret\n");
+            case "an export old.xml, and a truncated copy cut.xml" -> {
+                String export = """
+                        <server-data xmlns='urn:xmpp:pie:0'>
+                        <host jid='example.com'>
+                        <user name='alice' password='secret'><vCard xmlns='vcard-temp'/><notes xmlns='example'/></user>
+                        </host>
+                        <host jid='example.org'><user name='bob' password='secret'/></host>
+                        </server-data>
+                        """;
+                Files.writeString(data.resolve("old.xml"), export);
+                Files.writeString(data.resolve("cut.xml"), export.substring(0, 100));
+            }
             case "alone" -> node.status = TestClusterStatuses.alone();
             case "a passphrase in a file" -> Files.writeString(data.resolve("passphrase"), "correct horse\n");
             case "a file contacts.csv" ->

@@ -66,6 +66,7 @@ import org.trestle.node.dns.FakeZones;
 import org.trestle.node.drain.NodeDrain;
 import org.trestle.node.federation.FederationCapability;
 import org.trestle.node.ldap.LdapService;
+import org.trestle.node.migration.MigrationServices;
 import org.trestle.node.pki.CertificateValidator;
 import org.trestle.node.pki.IdentityLoader;
 import org.trestle.node.pki.PkiDirectory;
@@ -374,6 +375,7 @@ final class FakeNode extends FakeMembership implements XmppControl {
                         account -> accounts.status(account).expiry() != null),
                 FakeStore.commands(cluster(), clusterOf(second)),
                 new PostgresCommands(cluster(), new FakePostgresControl()),
+                new MigrationServices(cluster(), accounts(), settings(), FakeStore.empty(), new FrozenTimers(), random),
                 new NodeDrain(new NodeDrain.Dependencies(cluster(), this, turn, 5223, 0, new FrozenTimers())),
                 support,
                 FakeEdges.capability(

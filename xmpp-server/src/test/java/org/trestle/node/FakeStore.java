@@ -1,8 +1,19 @@
 package org.trestle.node;
 
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Subscription;
 import org.trestle.node.store.StoreCommands;
+import org.trestle.store.ArchivePage;
+import org.trestle.store.ArchiveQuery;
+import org.trestle.store.KeyQuery;
+import org.trestle.store.KeyedPage;
+import org.trestle.store.Store;
+import org.trestle.store.StoreListener;
+import org.trestle.store.StoreWrite;
 import org.trestle.store.replica.ReplicatedStore;
 import org.trestle.store.replica.StoreFeed;
 
@@ -13,6 +24,36 @@ final class FakeStore {
     static StoreCommands commands(Cluster first, Cluster second) {
         store(second);
         return new StoreCommands(first, store(first));
+    }
+
+    /** Returns a store that is available and has no records. It cannot be written. */
+    static Store empty() {
+        return new Store() {
+            @Override
+            public boolean isAvailable() {
+                return true;
+            }
+
+            @Override
+            public StoreWrite write() {
+                throw new UnsupportedOperationException();
+            }
+
+            @Override
+            public CompletionStage<ArchivePage> query(ArchiveQuery query) {
+                return CompletableFuture.completedFuture(new ArchivePage(List.of(), true, 0));
+            }
+
+            @Override
+            public CompletionStage<KeyedPage> read(KeyQuery query) {
+                return CompletableFuture.completedFuture(new KeyedPage(query.owner(), 0, 0, List.of(), true));
+            }
+
+            @Override
+            public Subscription listen(StoreListener listener) {
+                return () -> {};
+            }
+        };
     }
 
     private static ReplicatedStore store(Cluster cluster) {

@@ -3,6 +3,7 @@ package org.trestle.node.pki;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.shell.NewFile;
@@ -53,6 +54,11 @@ public record PkiDirectoryTerminal(Terminal terminal, PkiDirectory area, FileCre
                 throw failure;
             }
         }
+    }
+
+    @Override
+    public @Nullable List<String> list(String name) throws IOException, ConsoleException {
+        return terminal.list(name);
     }
 
     @Override

@@ -258,6 +258,8 @@ public final class ConsoleClient {
                 answer = OperatorFiles.chunk(
                         new String(parts[0], StandardCharsets.UTF_8),
                         ByteBuffer.wrap(parts[1]).getLong());
+            } else if (type == ConsoleFrames.LIST) {
+                answer = OperatorFiles.list(ConsoleFrames.text(request));
             } else if (type == ConsoleFrames.CREATE) {
                 byte[][] parts = ConsoleFrames.split(ConsoleFrames.bytes(request));
                 writing = OperatorFileWriter.open(new String(parts[0], StandardCharsets.UTF_8), parts[1].length > 0);

@@ -33,6 +33,9 @@ final class ConsoleFrames {
     /** From node to client: read a chunk of a large file (by name and offset). */
     static final byte READ_CHUNK = 'p';
 
+    /** From node to client: list a directory. */
+    static final byte LIST = 'l';
+
     /**
      * From node to client: create a file (name, and whether it may replace one), append content (not answered), and
      * finish it.

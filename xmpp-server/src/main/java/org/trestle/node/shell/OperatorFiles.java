@@ -3,12 +3,16 @@ package org.trestle.node.shell;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /** Reads files on the operator's side, with the operator's permissions and working directory. */
 final class OperatorFiles {
@@ -44,6 +48,37 @@ final class OperatorFiles {
             throw new TerminalException("standard input is larger than 16 MiB");
         }
         return content;
+    }
+
+    /** Encodes the names in a directory, each followed by a zero byte. The answer for anything but a directory is one slash. */
+    static byte[] list(String name) throws TerminalException {
+        Path path = Utf8Input.path(name);
+        if (!Files.isDirectory(path)) {
+            return new byte[] {'/'};
+        }
+        StringBuilder names = new StringBuilder();
+        try (DirectoryStream<Path> entries = Files.newDirectoryStream(path)) {
+            for (Path entry : entries) {
+                names.append(entry.getFileName()).append(Files.isDirectory(entry) ? "/\0" : "\0");
+            }
+        } catch (AccessDeniedException denied) {
+            throw new TerminalException("no permission to read ".concat(name), denied);
+        } catch (IOException unreadable) {
+            throw new TerminalException(
+                    name.concat(" cannot be read: ").concat(String.valueOf(unreadable.getMessage())), unreadable);
+        }
+        return names.toString().getBytes(StandardCharsets.UTF_8);
+    }
+
+    /** Decodes the result of {@link #list} for {@link Terminal#list}. */
+    static @Nullable List<String> names(byte[] listing) {
+        String text = new String(listing, StandardCharsets.UTF_8);
+        return text.equals("/")
+                ? null
+                : Arrays.stream(text.split("\0"))
+                        .filter(name -> !name.isEmpty())
+                        .sorted()
+                        .toList();
     }
 
     /** Returns a chunk of a file that may be large, or an empty array at the end of the file. */

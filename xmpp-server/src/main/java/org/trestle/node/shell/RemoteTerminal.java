@@ -76,6 +76,11 @@ final class RemoteTerminal implements Terminal {
     }
 
     @Override
+    public @Nullable List<String> list(String name) throws IOException, ConsoleException {
+        return OperatorFiles.names(ask(ConsoleFrames.LIST, name.getBytes(StandardCharsets.UTF_8)));
+    }
+
+    @Override
     public NewFile create(String name, boolean replace) throws IOException, ConsoleException {
         ask(ConsoleFrames.CREATE, ConsoleFrames.join(name.getBytes(StandardCharsets.UTF_8), new byte[replace ? 1 : 0]));
         return new NewFile() {

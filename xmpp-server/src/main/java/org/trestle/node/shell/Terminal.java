@@ -3,6 +3,7 @@ package org.trestle.node.shell;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -41,6 +42,14 @@ public interface Terminal {
      */
     default InputStream open(String name) throws IOException, ConsoleException {
         return new ByteArrayInputStream(file(name));
+    }
+
+    /**
+     * Returns the sorted names in a directory, with a slash after those of directories. Returns null if there is no such directory, or if the
+     * transport has no directories.
+     */
+    default @Nullable List<String> list(String name) throws IOException, ConsoleException {
+        return null;
     }
 
     /** Creates a file on the operator's side. {@code replace} allows it to replace an existing file. */

@@ -51,6 +51,7 @@ final class PushNotificationsTest extends PushFixture {
                 .add(ALICE, "password", false)
                 .toCompletableFuture()
                 .get();
+        new IqRequester(alice).result(Iq.Type.SET, ALICE, enable(SERVICE, "phone", "s3cret"));
         alice.closeStream();
         cluster.settleAll();
         bob.chat(Jid.of(ALICE), "stored");

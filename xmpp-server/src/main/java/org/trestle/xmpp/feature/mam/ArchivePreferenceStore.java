@@ -41,7 +41,11 @@ final class ArchivePreferenceStore {
     private final AtomicLong cachedBytes = new AtomicLong();
 
     ArchivePreferenceStore(FeatureServices services) {
-        this.tables = services.cluster().tables();
+        this(services.cluster().tables());
+    }
+
+    ArchivePreferenceStore(Tables tables) {
+        this.tables = tables;
     }
 
     boolean isTurnedOff() {
@@ -67,13 +71,19 @@ final class ArchivePreferenceStore {
 
     /** Commits preferences, and completes when the other nodes apply them to the messages that they route. */
     CompletionStage<?> put(BareJid account, ArchivePreferences preferences, Endpoint requester) {
+        return requester
+                .commit(tables, change(account, preferences))
+                .thenCompose(outcome -> tables.awaitAppliedEverywhere());
+    }
+
+    static Change change(BareJid account, ArchivePreferences preferences) {
         Change.Builder change = Change.of();
         if (preferences.equals(ArchivePreferences.DEFAULT)) {
             change.delete(TABLE, account.toString());
         } else {
             change.put(TABLE, account.toString(), encode(preferences));
         }
-        return requester.commit(tables, change.build()).thenCompose(outcome -> tables.awaitAppliedEverywhere());
+        return change.build();
     }
 
     private static byte[] encode(ArchivePreferences preferences) {

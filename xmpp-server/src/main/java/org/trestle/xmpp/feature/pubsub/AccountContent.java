@@ -7,6 +7,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -148,6 +149,12 @@ public final class AccountContent {
             }
             nodes.save(node.withMembers(affiliations, subscriptions));
         });
+        return steps.thenCompose(done -> putItems(account, name, items));
+    }
+
+    /** Publishes items, oldest first, to a PEP node. A missing node is created with the default configuration. */
+    public CompletionStage<Void> putItems(BareJid account, String name, List<PublishedItem> items) {
+        CompletionStage<Void> steps = CompletableFuture.completedFuture(null);
         for (List<PublishedItem> batch : batches(items)) {
             steps = steps.thenCompose(done -> write(account, transaction -> publish(transaction, name, batch)));
         }
@@ -181,7 +188,7 @@ public final class AccountContent {
         long now = transaction.nowMillis();
         NodeRepository nodes = NodeRepository.personal(transaction);
         nodes.publish(
-                nodes.require(name),
+                nodes.findOrCreate(name),
                 items.stream()
                         .map(item -> item.publishedMillis() > 0 && item.publishedMillis() <= now
                                 ? item

@@ -95,7 +95,7 @@ record RoomVCardHandler(Tables tables) implements RoomExtension {
         query.reconfigured(change);
     }
 
-    private static byte[] encode(Element card) throws RoomException {
+    static byte[] encode(Element card) throws RoomException {
         byte[] xml = Payload.of(card).bytes();
         RoomException.when(
                 xml.length > MAX_BYTES,

@@ -4,6 +4,8 @@ import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureInfo;
 import org.trestle.xmpp.feature.muc.MucFeature;
+import org.trestle.xmpp.feature.muc.model.RoomException;
+import org.trestle.xmpp.xml.Element;
 
 /**
  * MUC Avatars (XEP-0486). A room announces the hash of its avatar in service discovery, and sends no presence.
@@ -15,6 +17,11 @@ public final class VCardFeature implements Feature {
     /** Creates the feature. {@code muc} must be installed before this feature. */
     public VCardFeature(MucFeature muc) {
         this.muc = muc;
+    }
+
+    /** Returns the stored form of a room's vCard, for an import. */
+    public static byte[] encode(Element vCard) throws RoomException {
+        return RoomVCardHandler.encode(vCard);
     }
 
     @Override

@@ -1,0 +1,91 @@
+package org.trestle.node.migration;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutorService;
+import org.jspecify.annotations.Nullable;
+import org.trestle.node.console.Await;
+import org.trestle.node.migration.source.ImportedNode;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.xml.Element;
+
+/** Groups records by account in a bounded buffer, and then writes many accounts at a time so that their commits share disk flushes. */
+final class AccountRecordBuffer implements AutoCloseable {
+    private static final int WRITERS = 32;
+
+    /** The limit of the buffered XML. Its parsed form takes several times as much. */
+    private static final int MAX_CHARS = 2 << 20;
+
+    private final MigrationReport report;
+    private final boolean dryRun;
+    private final ExecutorService writers = MigrationServices.pool(WRITERS);
+    private final AccountRecordWriter.Targets targets;
+    private final Map<BareJid, List<AccountRecord>> buffered = new LinkedHashMap<>();
+    private int chars;
+
+    AccountRecordBuffer(MigrationServices services, MigrationReport report, boolean dryRun) {
+        this.report = report;
+        this.dryRun = dryRun;
+        this.targets = new AccountRecordWriter.Targets(
+                services.store(),
+                services.rosters(),
+                services.blockLists(),
+                services.offlineMessages(),
+                services.archivePreferences(),
+                services.content(MigrationServices.pool(2)));
+    }
+
+    void add(BareJid account, DataKind kind, Element content, @Nullable ImportedNode node, String id, Instant time)
+            throws ConsoleException {
+        String identity =
+                String.join("\0", kind.name(), StanzaElements.checkedXml(content), identity(node), id, time.toString());
+        buffered.computeIfAbsent(account, first -> new ArrayList<>())
+                .add(new AccountRecord(kind, ImportLedger.digest(identity), content, node, id, time));
+        chars += identity.length();
+        if (chars > MAX_CHARS) {
+            flush();
+        }
+    }
+
+    private static String identity(@Nullable ImportedNode node) {
+        return node == null ? "" : node.name() + new TreeMap<>(node.affiliations()) + new TreeSet<>(node.subscribers());
+    }
+
+    void flush() throws ConsoleException {
+        List<CompletableFuture<Void>> writes = new ArrayList<>();
+        buffered.forEach(
+                (account, records) -> writes.add(CompletableFuture.runAsync(() -> write(account, records), writers)));
+        buffered.clear();
+        chars = 0;
+        for (CompletableFuture<Void> write : writes) {
+            Await.withoutTimeout(write);
+            report.progress();
+        }
+    }
+
+    private void write(BareJid account, List<AccountRecord> records) {
+        try {
+            AccountRecordWriter writer = new AccountRecordWriter(targets, report, account, records);
+            if (dryRun) {
+                writer.count();
+            } else {
+                writer.write();
+            }
+        } catch (ConsoleException failed) {
+            throw new CompletionException(failed);
+        }
+    }
+
+    @Override
+    public void close() {
+        writers.shutdownNow();
+    }
+}

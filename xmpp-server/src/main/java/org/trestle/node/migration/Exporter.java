@@ -1,0 +1,223 @@
+package org.trestle.node.migration;
+
+import java.io.IOException;
+import java.io.Writer;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.Base64;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletionStage;
+import java.util.stream.Stream;
+import org.trestle.auth.accounts.Account;
+import org.trestle.auth.scram.ScramKey;
+import org.trestle.node.console.Await;
+import org.trestle.node.migration.source.ImportElements;
+import org.trestle.node.migration.xep0227.Xep0227Source;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.store.ArchiveName;
+import org.trestle.store.ArchivePage;
+import org.trestle.store.ArchiveQuery;
+import org.trestle.store.ArchiveRecord;
+import org.trestle.xmpp.archive.ArchivePayload;
+import org.trestle.xmpp.feature.pubsub.AccountContent;
+import org.trestle.xmpp.feature.pubsub.model.PubSubNode;
+import org.trestle.xmpp.feature.roster.RosterTransfer;
+import org.trestle.xmpp.form.DataForm;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.xml.Element;
+import org.trestle.xmpp.xml.XmlWriter;
+
+/** Writes the accounts and their data as one XEP-0227 document. It holds one account's PEP data, or one page of its archive, in memory. */
+final class Exporter {
+    private static final String PUBSUB = "http://jabber.org/protocol/pubsub";
+    private static final String PUBSUB_OWNER = PUBSUB + "#owner";
+    private static final String PRIVACY = "jabber:iq:privacy";
+
+    private final MigrationServices services;
+    private final MigrationReport report;
+    private final Writer out;
+    private final AccountContent content;
+    private final RosterTransfer rosters;
+
+    Exporter(MigrationServices services, MigrationReport report, Writer out) {
+        this.services = services;
+        this.report = report;
+        this.out = out;
+        this.content = services.content(MigrationServices.pool(1));
+        this.rosters = services.rosters();
+    }
+
+    void run() throws IOException, ConsoleException {
+        Map<String, List<BareJid>> byDomain = new TreeMap<>();
+        for (Account account : services.accounts().list()) {
+            if (account.status().disabled() || account.status().expiry() != null) {
+                report.skipped(account.jid(), "the format cannot mark an account as disabled or temporary");
+            } else {
+                BareJid jid = BareJid.of(account.jid());
+                byDomain.computeIfAbsent(jid.domain(), domain -> new ArrayList<>())
+                        .add(jid);
+            }
+        }
+        out.write("<?xml version='1.0' encoding='UTF-8'?>\n<server-data xmlns='" + Xep0227Source.NAMESPACE + "'>\n");
+        for (Map.Entry<String, List<BareJid>> domain : byDomain.entrySet()) {
+            out.write("<host" + XmlWriter.attribute("jid", domain.getKey()) + ">\n");
+            for (BareJid account : domain.getValue()) {
+                user(account);
+            }
+            out.write("</host>\n");
+        }
+        out.write("</server-data>\n");
+    }
+
+    private void user(BareJid account) throws IOException, ConsoleException {
+        out.write("<user" + XmlWriter.attribute("name", account.local()) + ">\n");
+        for (ScramKey key : services.credentials().keys(account.toString())) {
+            write(credentials(key));
+        }
+        section(DataKind.CONTACTS, Element.of("query", ImportElements.ROSTER), rosters.items(account));
+        each(DataKind.SUBSCRIPTION_REQUESTS, rosters.requests(account));
+        blockList(account);
+        each(DataKind.VCARDS, await(content.vCard(account)).stream().toList());
+        section(DataKind.PRIVATE_XML, Element.of("query", "jabber:iq:private"), await(content.privateXml(account)));
+        nodes(await(content.nodes(account)));
+        each(
+                DataKind.ARCHIVE_PREFERENCES,
+                Stream.ofNullable(services.archivePreferences().get(account)).toList());
+        section(
+                DataKind.OFFLINE_MESSAGES,
+                Element.of("offline-messages", Xep0227Source.NAMESPACE),
+                services.offlineMessages().messages(account).stream()
+                        .map(StanzaElements::element)
+                        .toList());
+        archive(account);
+        out.write("</user>\n");
+        report.add(DataKind.ACCOUNTS, 1);
+        report.progress();
+    }
+
+    private static Element credentials(ScramKey key) {
+        Base64.Encoder base64 = Base64.getEncoder();
+        return Element.of("scram-credentials", Xep0227Source.SCRAM)
+                .attribute("mechanism", key.hash().mechanism())
+                .child("iter-count", Integer.toString(key.iterations()))
+                .child("salt", base64.encodeToString(key.salt()))
+                .child("server-key", base64.encodeToString(key.serverKey()))
+                .child("stored-key", base64.encodeToString(key.storedKey()))
+                .build();
+    }
+
+    /** The format has no block list, but a default privacy list is equivalent (XEP-0191 5). */
+    private void blockList(BareJid account) throws IOException {
+        Element.Builder list = Element.of("list", PRIVACY).attribute("name", "blocked");
+        int order = 0;
+        for (Jid jid : services.blockLists().blocked(account)) {
+            list.child(Element.of("item", PRIVACY)
+                    .attribute("type", "jid")
+                    .attribute("value", jid.toString())
+                    .attribute("action", "deny")
+                    .attribute("order", Integer.toString(order++))
+                    .build());
+        }
+        if (order > 0) {
+            write(Element.of("query", PRIVACY)
+                    .child(Element.of("default", PRIVACY)
+                            .attribute("name", "blocked")
+                            .build())
+                    .child(list.build())
+                    .build());
+            report.add(DataKind.BLOCKED_ADDRESSES, order);
+        }
+    }
+
+    private void nodes(List<AccountContent.NodeContent> nodes) throws IOException {
+        if (nodes.isEmpty()) {
+            return;
+        }
+        Element.Builder owner = Element.of("pubsub", PUBSUB_OWNER);
+        Element.Builder published = Element.of("pubsub", PUBSUB);
+        for (AccountContent.NodeContent each : nodes) {
+            PubSubNode node = each.node();
+            owner.child(Element.of("configure", PUBSUB_OWNER)
+                    .attribute("node", node.name())
+                    .child(node.config().form(DataForm.Type.SUBMIT, List.of()).element())
+                    .build());
+            Element.Builder affiliations =
+                    Element.of("affiliations", PUBSUB_OWNER).attribute("node", node.name());
+            node.allAffiliations()
+                    .forEach((jid, affiliation) -> affiliations.child(member("affiliation", jid, affiliation.text())));
+            Element.Builder subscriptions =
+                    Element.of("subscriptions", PUBSUB_OWNER).attribute("node", node.name());
+            node.subscriptions().forEach(jid -> subscriptions.child(member("subscription", jid, "subscribed")));
+            owner.child(affiliations.build()).child(subscriptions.build());
+            Element.Builder items = Element.of("items", PUBSUB).attribute("node", node.name());
+            each.items().forEach(item -> items.child(item.element(PUBSUB, node, true)));
+            published.child(items.build());
+            report.add(DataKind.PEP_ITEMS, each.items().size());
+        }
+        write(owner.build());
+        write(published.build());
+        report.add(DataKind.PEP_NODES, nodes.size());
+    }
+
+    private static Element member(String name, Jid jid, String state) {
+        return Element.of(name, PUBSUB_OWNER)
+                .attribute("jid", jid.toString())
+                .attribute(name, state)
+                .build();
+    }
+
+    private void archive(BareJid account) throws IOException, ConsoleException {
+        out.write("<archive xmlns='" + Xep0227Source.ARCHIVE + "'>\n");
+        ArchiveQuery.Builder query =
+                ArchiveQuery.of(ArchiveName.messagesOf(account.toString())).max(ArchiveQuery.MAX_RECORDS);
+        ArchivePage page;
+        do {
+            page = await(services.store().query(query.build()));
+            for (ArchiveRecord record : page.records()) {
+                Element forwarded = Element.of("forwarded", "urn:xmpp:forward:0")
+                        .child(Element.of("delay", ImportElements.DELAY)
+                                .attribute(
+                                        "stamp",
+                                        Instant.ofEpochMilli(record.time()).toString())
+                                .build())
+                        .child(StanzaElements.element(ArchivePayload.decode(record.payload())))
+                        .build();
+                write(Element.of("result", ImportElements.MAM)
+                        .attribute("id", record.id())
+                        .child(forwarded)
+                        .build());
+                query.pageAfter(record.id());
+            }
+            report.add(DataKind.ARCHIVED_MESSAGES, page.records().size());
+            report.progress();
+        } while (!page.complete());
+        out.write("</archive>\n");
+    }
+
+    private void section(DataKind kind, Element.Builder parent, List<Element> children) throws IOException {
+        if (!children.isEmpty()) {
+            children.forEach(parent::child);
+            write(parent.build());
+            report.add(kind, children.size());
+        }
+    }
+
+    private void each(DataKind kind, List<Element> elements) throws IOException {
+        for (Element element : elements) {
+            write(element);
+        }
+        report.add(kind, elements.size());
+    }
+
+    private void write(Element element) throws IOException {
+        out.write(XmlWriter.text(element, Xep0227Source.NAMESPACE));
+        out.write('\n');
+    }
+
+    private static <T> T await(CompletionStage<T> read) throws ConsoleException {
+        return Await.done(read, Await.CHANGE_TIMEOUT);
+    }
+}

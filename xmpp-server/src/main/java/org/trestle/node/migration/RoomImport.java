@@ -1,0 +1,143 @@
+package org.trestle.node.migration;
+
+import java.time.Instant;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.trestle.node.console.Await;
+import org.trestle.node.migration.source.ImportedRoom;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.store.StoreOperation;
+import org.trestle.xmpp.feature.muc.maintenance.RoomTransfer;
+import org.trestle.xmpp.feature.muc.model.Affiliation;
+import org.trestle.xmpp.feature.muc.model.Room;
+import org.trestle.xmpp.feature.muc.model.RoomException;
+import org.trestle.xmpp.feature.muc.store.RoomServices;
+import org.trestle.xmpp.feature.muc.vcard.VCardFeature;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.FullJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.Payload;
+import org.trestle.xmpp.xml.Element;
+import org.trestle.xmpp.xml.Namespaces;
+import org.trestle.xmpp.xml.XmlWriter;
+
+/** Creates the imported rooms, and converts their messages. A room that exists keeps its settings. */
+final class RoomImport {
+    private static final int MAX_SUBJECT_CHARS = 16 * 1024;
+
+    private final RoomTransfer transfer;
+    private final Set<String> services;
+    private final MigrationReport report;
+    private final boolean dryRun;
+
+    /** The rooms of the input, without their affiliations. */
+    private final Map<BareJid, Room> rooms = new HashMap<>();
+
+    RoomImport(MigrationServices node, MigrationReport report, boolean dryRun) {
+        this.transfer = node.rooms();
+        this.services =
+                RoomServices.all(node.cluster().tables(), node.settings().domainNames());
+        this.report = report;
+        this.dryRun = dryRun;
+    }
+
+    void add(ImportedRoom imported) throws ConsoleException {
+        BareJid address = imported.address();
+        if (!services.contains(address.domain())) {
+            throw new IllegalArgumentException("this cluster has no rooms at " + address.domain()
+                    + "; run \"xmpp muc add " + address.domain() + "\" first");
+        }
+        Room room = transfer.find(address);
+        if (room == null) {
+            room = convert(imported);
+            create(imported, room);
+            report.add(DataKind.ROOMS, 1);
+        } else if (isSameRoom(room, imported)) {
+            report.alreadyPresent();
+        } else {
+            throw new IllegalArgumentException(
+                    "a temporary room, or one with other owners, already has the address " + address);
+        }
+        rooms.put(address, room.with(List.copyOf(room.affiliations().keySet()), Affiliation.NONE));
+    }
+
+    /** The archive of a private room must not be added to a room that somebody else has created at its address. */
+    private static boolean isSameRoom(Room room, ImportedRoom imported) {
+        List<String> owners = imported.affiliations().entrySet().stream()
+                .filter(each -> each.getValue().equals("owner"))
+                .map(Map.Entry::getKey)
+                .toList();
+        return room.config().persistent()
+                && (owners.isEmpty()
+                        ? !room.affiliations().containsValue(Affiliation.OWNER)
+                        : owners.stream().anyMatch(owner -> room.affiliation(Jid.of(owner)) == Affiliation.OWNER));
+    }
+
+    private Room convert(ImportedRoom imported) {
+        Map<String, Affiliation> affiliations = new LinkedHashMap<>();
+        imported.affiliations().forEach((address, name) -> {
+            Jid jid = Jid.parse(address);
+            Affiliation affiliation = Affiliation.of(name);
+            if (jid == null || affiliation == null) {
+                report.skipped(
+                        "the affiliation of " + address + " with " + imported.address(),
+                        "the address or the affiliation is not valid");
+            } else if (affiliation != Affiliation.NONE) {
+                affiliations.put(jid.bare().toString(), affiliation);
+            }
+        });
+        Room room = transfer.newRoom(imported.config(), imported.privacy(), affiliations);
+        if (imported.subject().isEmpty()) {
+            return room;
+        }
+        if (imported.subject().length() > MAX_SUBJECT_CHARS || !XmlWriter.isLegal(imported.subject())) {
+            report.skipped("the subject of " + imported.address(), "it is too long or has a control character");
+            return room;
+        }
+        Payload subject = Payload.of(Element.of("subject", Namespaces.CLIENT)
+                .text(imported.subject())
+                .build());
+        String author = Jid.parse(imported.address() + "/" + imported.subjectAuthor()) instanceof FullJid occupant
+                ? occupant.resource()
+                : "";
+        return room.with(new Room.Subject(author, subject.bytes(), 0));
+    }
+
+    private void create(ImportedRoom imported, Room room) throws ConsoleException {
+        Map<Jid, String> nicknames = new HashMap<>();
+        imported.nicknames().forEach((user, nickname) -> nicknames.put(Jid.of(user), nickname));
+        byte[] vCard = null;
+        try {
+            Element element = imported.vCard();
+            vCard = element == null ? null : VCardFeature.encode(element);
+        } catch (RoomException refused) {
+            report.skipped("the vCard of " + imported.address(), String.valueOf(refused.getMessage()));
+        }
+        if (!dryRun
+                && !Await.done(transfer.create(imported.address(), room, nicknames, vCard), Await.CHANGE_TIMEOUT)
+                        .applied()) {
+            throw new IllegalArgumentException("a user has just created a room at " + imported.address());
+        }
+    }
+
+    boolean contains(BareJid address) {
+        return rooms.containsKey(address);
+    }
+
+    StoreOperation.Import message(
+            BareJid address, String id, Instant time, String nickname, @Nullable Jid sender, Element element) {
+        Jid from = nickname.isEmpty() ? address : Jid.of(address + "/" + nickname);
+        return RoomTransfer.archived(
+                address,
+                Objects.requireNonNull(rooms.get(address)),
+                id,
+                time,
+                sender,
+                StanzaElements.message(element, from, address));
+    }
+}

@@ -1,0 +1,72 @@
+package org.trestle.node.migration;
+
+import java.util.Arrays;
+import java.util.Objects;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.Message;
+import org.trestle.xmpp.stanza.Payload;
+import org.trestle.xmpp.xml.Attribute;
+import org.trestle.xmpp.xml.Element;
+import org.trestle.xmpp.xml.Namespaces;
+import org.trestle.xmpp.xml.XmlWriter;
+
+/** Converts between messages and the elements of an import or export. */
+final class StanzaElements {
+    private static final String XML_NAMESPACE = "http://www.w3.org/XML/1998/namespace";
+
+    private StanzaElements() {}
+
+    /**
+     * Returns the element's XML, which the server's own parser has accepted. Another server may have stored something that XMPP forbids,
+     * and sending that would end the stream of every client that reads it.
+     */
+    static String checkedXml(Element element) {
+        String xml = XmlWriter.text(element, "");
+        Element.parse(xml);
+        return xml;
+    }
+
+    /** Converts a {@code message} element and gives it these addresses. */
+    static Message message(Element element, Jid from, Jid to) {
+        if (!element.name().equals("message")) {
+            throw new IllegalArgumentException("<" + element.name() + "> is not a message");
+        }
+        checkedXml(element);
+        Message.Type type = Arrays.stream(Message.Type.values())
+                .filter(each -> each.name().equalsIgnoreCase(element.attribute("type")))
+                .findFirst()
+                .orElse(Message.Type.NORMAL);
+        return new Message(
+                type,
+                to,
+                from,
+                element.attribute("id"),
+                element.attribute("lang", XML_NAMESPACE),
+                Payload.of(element.children().toArray(Element[]::new)));
+    }
+
+    /** Converts a message of an account, whose own address may be implied. */
+    static Message message(Element element, BareJid account) {
+        return message(element, address(element, "from", account), address(element, "to", account));
+    }
+
+    private static Jid address(Element element, String attribute, BareJid account) {
+        String text = element.attribute(attribute);
+        return text == null || text.isEmpty() ? account : Jid.of(text);
+    }
+
+    static Element element(Message message) {
+        Element.Builder element = Element.of("message", Namespaces.CLIENT)
+                .attribute("from", Objects.toString(message.from(), null))
+                .attribute("to", Objects.toString(message.to(), null))
+                .attribute("type", message.typeText())
+                .attribute("id", message.id());
+        String lang = message.lang();
+        if (lang != null) {
+            element.attribute(new Attribute(XML_NAMESPACE, "lang", lang));
+        }
+        message.children().forEach(element::child);
+        return element.build();
+    }
+}

@@ -1,0 +1,162 @@
+package org.trestle.node.migration.ejabberd;
+
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.trestle.node.migration.source.ImportElements;
+import org.trestle.node.migration.source.ImportSink;
+import org.trestle.node.migration.source.ImportedRoom;
+import org.trestle.node.migration.source.Term;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.xmpp.feature.muc.model.RoomConfig;
+import org.trestle.xmpp.feature.muc.model.RoomPrivacy;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.xml.Attribute;
+import org.trestle.xmpp.xml.Element;
+import org.trestle.xmpp.xml.ElementContent;
+import org.trestle.xmpp.xml.Text;
+
+/** Converts the Erlang terms that occur in both of ejabberd's databases. */
+final class EjabberdTerms {
+    private EjabberdTerms() {}
+
+    /** Converts {@code {User, Server}} or {@code {User, Server, Resource}}, whose parts may be empty. */
+    static String address(Term parts) {
+        String user = parts.get(0).text();
+        String resource = parts.items().size() > 2 ? parts.get(2).text() : "";
+        return (user.isEmpty() ? "" : user + "@") + parts.get(1).text() + (resource.isEmpty() ? "" : "/" + resource);
+    }
+
+    static BareJid owner(Term parts) {
+        return BareJid.of(parts.get(0).text() + "@" + parts.get(1).text());
+    }
+
+    static List<String> addresses(Term list) {
+        return list.items().stream().map(EjabberdTerms::address).toList();
+    }
+
+    /** Converts {@code {Megaseconds, Seconds, Microseconds}}. */
+    static Instant time(Term timestamp) {
+        return Instant.ofEpochSecond(
+                timestamp.get(0).number() * 1_000_000 + timestamp.get(1).number(),
+                timestamp.get(2).number() * 1000);
+    }
+
+    /** Converts a list of {@code {Name, Value}}, so that {@link Term#get(String)} finds the values. */
+    static Term properties(Term list) {
+        Map<String, Term> fields = new LinkedHashMap<>();
+        list.items().forEach(pair -> fields.put(pair.get(0).text(), pair.get(1)));
+        return new Term(null, List.of(), fields);
+    }
+
+    /** Converts {@code {xmlel, Name, Attributes, Children}}. */
+    static Element element(Term term, String inherited) {
+        if (!term.get(0).is("xmlel")) {
+            throw new IllegalArgumentException("the XML is stored in an unknown form");
+        }
+        Term attributes = properties(term.get(2));
+        List<Attribute> converted = new ArrayList<>();
+        attributes.fields().forEach((name, value) -> {
+            Attribute attribute = ImportElements.attribute(name, value.text());
+            if (attribute != null) {
+                converted.add(attribute);
+            }
+        });
+        String namespace = attributes.get("xmlns").textOr(inherited);
+        List<ElementContent> content = new ArrayList<>();
+        for (Term child : term.get(3).items()) {
+            content.add(child.get(0).is("xmlcdata") ? new Text(child.get(1).text()) : element(child, namespace));
+        }
+        String name = term.get(1).text();
+        int colon = name.indexOf(':');
+        return new Element(
+                colon < 0
+                        ? namespace
+                        : attributes.get("xmlns:" + name.substring(0, colon)).textOr(namespace),
+                name.substring(colon + 1),
+                converted,
+                content);
+    }
+
+    /** Returns the values of a node's option, which is a list only for the roster groups. */
+    static List<String> optionValues(Term value) {
+        return value.isScalar()
+                ? List.of(value.text())
+                : value.items().stream().filter(Term::isScalar).map(Term::text).toList();
+    }
+
+    /** ejabberd keeps a contact who has only asked for a subscription in the roster table too, but does not show it to clients. */
+    static void contact(ImportSink sink, BareJid account, Element item, boolean pendingIn, String request)
+            throws ConsoleException {
+        boolean onlyRequest = pendingIn
+                && "none".equals(item.attribute("subscription"))
+                && item.attribute("ask") == null
+                && item.attribute("name") == null
+                && item.children().isEmpty();
+        if (!onlyRequest) {
+            sink.contact(account, item);
+        }
+        if (pendingIn) {
+            sink.subscriptionRequest(
+                    account, ImportElements.subscriptionRequest(ImportElements.required(item, "jid"), request));
+        }
+    }
+
+    static ImportedRoom room(BareJid address, Term optionList) {
+        Term options = properties(optionList);
+        boolean membersOnly = options.get("members_only").flagOr(false);
+        // In a room with members_by_default, everybody who enters has voice, although ejabberd calls the room
+        // moderated.
+        boolean moderated = options.get("moderated").flagOr(true)
+                && !options.get("members_by_default").flagOr(true);
+        RoomConfig config = new RoomConfig(
+                options.get("title").textOr(""),
+                options.get("description").textOr(""),
+                options.get("lang").textOr(""),
+                true,
+                options.get("public").flagOr(true),
+                membersOnly,
+                moderated,
+                !options.get("anonymous").flagOr(true),
+                !membersOnly || options.get("allow_user_invites").flagOr(false),
+                options.get("allow_change_subj").flagOr(true),
+                options.get("password_protected").flagOr(false)
+                        ? options.get("password").textOr("")
+                        : "",
+                Integer.parseInt(options.get("max_users").textOr("0").replace("none", "0")),
+                RoomConfig.DEFAULT.historyLength());
+        String privateMessages = options.get("allowpm")
+                .textOr(options.get("allow_private_messages").flagOr(true) ? "anyone" : "none");
+        List<String> broadcast = optionValues(options.get("presence_broadcast"));
+        RoomPrivacy privacy = new RoomPrivacy(
+                privateMessages,
+                RoomPrivacy.ROLES.stream()
+                        .filter(role -> broadcast.isEmpty() || broadcast.contains(role))
+                        .toList(),
+                List.of());
+        Map<String, String> affiliations = new LinkedHashMap<>();
+        for (Term entry : options.get("affiliations").items()) {
+            affiliations.put(address(entry.get(0)), first(entry.get(1)));
+        }
+        Term subject = options.get("subject");
+        String vCard = options.get("vcard").textOr("");
+        return new ImportedRoom(
+                address,
+                config,
+                privacy,
+                affiliations,
+                Map.of(),
+                subject.items().isEmpty()
+                        ? subject.textOr("")
+                        : subject.get(0).get(2).text(),
+                first(options.get("subject_author")),
+                vCard.isEmpty() ? null : Element.parse(vCard));
+    }
+
+    /** Some values are a text in one version of ejabberd, and a tuple that starts with this text in another. */
+    private static String first(Term term) {
+        return term.items().isEmpty() ? term.textOr("") : term.get(0).text();
+    }
+}

@@ -1,0 +1,145 @@
+package org.trestle.node.migration.ejabberd;
+
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.Closeable;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.node.migration.source.ByteScanner;
+import org.trestle.node.migration.source.Term;
+
+/** Parses Erlang terms as {@code io:format} prints them. Tuples and lists are not distinguished, nor are atoms, strings and binaries. */
+final class ErlangReader implements Closeable {
+    private final ByteScanner in;
+
+    ErlangReader(ByteScanner in) {
+        this.in = in;
+    }
+
+    /** Parses a column of the SQL database that holds one term. */
+    static Term parse(String text) {
+        try {
+            return new ErlangReader(new ByteScanner(
+                            "an Erlang term", new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8))))
+                    .term(0);
+        } catch (IOException invalid) {
+            throw new IllegalArgumentException(invalid.getMessage(), invalid);
+        }
+    }
+
+    /** Returns the next term of a file in which each ends with a period, or null at the end of the file. */
+    @Nullable
+    Term next() throws IOException {
+        in.startRecord();
+        while (in.peekToken() == '%') {
+            in.take(c -> c != '\n');
+        }
+        if (in.peekToken() == ByteScanner.END) {
+            return null;
+        }
+        Term term = term(0);
+        in.expect('.');
+        return term;
+    }
+
+    long line() {
+        return in.line();
+    }
+
+    private Term term(int depth) throws IOException {
+        in.checkDepth(depth);
+        if (in.accept('#')) {
+            in.take(ByteScanner::isWordPart); // A map is read as a list of its keys and values.
+        }
+        int first = in.peekToken();
+        if (first == '{' || first == '[') {
+            return sequence(in.next() == '{' ? '}' : ']', depth);
+        }
+        if (first == '"' || first == '\'') {
+            return Term.of(quoted());
+        }
+        if (in.accept('<')) {
+            return in.accept('<') ? binary() : processId();
+        }
+        String word = in.take(c -> ByteScanner.isWordPart(c) || c == '@' || c == '-' || (c == '.' && depth > 0));
+        if (word.isEmpty()) {
+            throw in.unexpected("a term");
+        }
+        return Term.of(word);
+    }
+
+    private Term sequence(char end, int depth) throws IOException {
+        List<Term> items = new ArrayList<>();
+        if (in.accept(end)) {
+            return Term.of(items);
+        }
+        do {
+            items.add(term(depth + 1));
+        } while (in.accept(',') || in.accept('|') || (in.accept('=') && in.accept('>')));
+        in.expect(end);
+        return Term.of(items);
+    }
+
+    private Term processId() throws IOException {
+        String id = in.take(c -> ByteScanner.isDigit(c) || c == '.');
+        in.expect('>');
+        return Term.of(id);
+    }
+
+    private Term binary() throws IOException {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        while (!in.accept('>')) {
+            if (in.peekToken() == '"') {
+                byte[] text = quoted();
+                bytes.writeBytes(
+                        in.accept('/') && in.take(ByteScanner::isWordPart).equals("utf8") ? asUtf8(text) : text);
+            } else {
+                String digits = in.take(ByteScanner::isDigit);
+                if (digits.isEmpty() || digits.length() > 3) {
+                    throw in.unexpected("a byte");
+                }
+                bytes.write(Integer.parseInt(digits));
+            }
+            in.accept(',');
+        }
+        in.expect('>');
+        return Term.of(bytes.toByteArray());
+    }
+
+    /** The characters of a text with the suffix {@code /utf8} are in the file's encoding, which is either UTF-8 or Latin-1. */
+    private static byte[] asUtf8(byte[] text) {
+        boolean valid = Arrays.equals(new String(text, StandardCharsets.UTF_8).getBytes(StandardCharsets.UTF_8), text);
+        return valid ? text : new String(text, StandardCharsets.ISO_8859_1).getBytes(StandardCharsets.UTF_8);
+    }
+
+    private byte[] quoted() throws IOException {
+        int quote = in.next();
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        for (int c = in.next(); c != quote; c = in.next()) {
+            bytes.write(c == '\\' ? escape() : c);
+        }
+        return bytes.toByteArray();
+    }
+
+    private int escape() throws IOException {
+        if (!ByteScanner.isDigit(in.peek())) {
+            int letter = in.next();
+            int index = "esd".indexOf(letter);
+            return index < 0 ? ByteScanner.escaped(letter) : "\033 \177".charAt(index);
+        }
+        int value = 0;
+        for (int digits = 0; digits < 3 && in.peek() >= '0' && in.peek() <= '7'; digits++) {
+            value = value * 8 + in.next() - '0';
+        }
+        return value;
+    }
+
+    @Override
+    public void close() throws IOException {
+        in.close();
+    }
+}

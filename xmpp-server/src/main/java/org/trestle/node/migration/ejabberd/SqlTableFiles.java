@@ -1,0 +1,83 @@
+package org.trestle.node.migration.ejabberd;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonLocation;
+import com.fasterxml.jackson.core.JsonParseException;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import org.trestle.node.migration.source.DamagedInputException;
+import org.trestle.node.migration.source.ImportSink;
+import org.trestle.node.migration.source.InputFiles;
+import org.trestle.node.migration.source.Term;
+import org.trestle.node.shell.ConsoleException;
+
+/** Reads tables from files named {@code TABLE.json}, which hold one JSON object per row, with or without an enclosing array. */
+final class SqlTableFiles {
+    static final String SUFFIX = ".json";
+
+    private static final JsonFactory JSON = new JsonFactory();
+
+    /** Receives a row, whose columns are the named fields of the term. */
+    interface RowHandler {
+        void accept(Term row) throws ConsoleException;
+    }
+
+    private final InputFiles files;
+    private final String directory;
+    private final Set<String> unread;
+
+    SqlTableFiles(InputFiles files, String directory, List<String> entries) {
+        this.files = files;
+        this.directory = directory;
+        this.unread = new TreeSet<>(entries);
+    }
+
+    /** Returns the files of the directory that {@link #read} was not called for. */
+    Set<String> unread() {
+        return unread;
+    }
+
+    /** Does nothing if the table has no file. */
+    void read(String table, ImportSink sink, RowHandler handler) throws IOException, ConsoleException {
+        if (!unread.remove(table + SUFFIX)) {
+            return;
+        }
+        String name = directory + "/" + table + SUFFIX;
+        try (InputStream in = files.open(name);
+                JsonParser json = JSON.createParser(in)) {
+            for (JsonToken token = json.nextToken(); token != null; token = json.nextToken()) {
+                if (token == JsonToken.START_OBJECT) {
+                    Term row = row(json);
+                    sink.attempt(
+                            () -> name + ", line " + json.currentLocation().getLineNr(), () -> handler.accept(row));
+                } else if (token.isScalarValue()) {
+                    throw new JsonParseException(json, "a row must be a JSON object");
+                }
+            }
+        } catch (JsonProcessingException invalid) {
+            JsonLocation at = Objects.requireNonNullElse(invalid.getLocation(), JsonLocation.NA);
+            throw new DamagedInputException(name, at.getLineNr(), at.getColumnNr(), invalid.getOriginalMessage());
+        }
+    }
+
+    private static Term row(JsonParser json) throws IOException {
+        Map<String, Term> columns = new HashMap<>();
+        for (String column = json.nextFieldName(); column != null; column = json.nextFieldName()) {
+            JsonToken value = json.nextToken();
+            if (value.isScalarValue() && value != JsonToken.VALUE_NULL) {
+                columns.put(column, Term.of(json.getText()));
+            }
+            json.skipChildren();
+        }
+        return new Term(null, List.of(), columns);
+    }
+}

@@ -1,0 +1,17 @@
+package org.trestle.node.migration.source;
+
+import java.io.IOException;
+import org.trestle.node.shell.ConsoleException;
+
+/** The data of another server. It is read in two passes, because a format may list an account after its data. */
+public interface ImportSource {
+
+    /** Names the format for the operator. */
+    String format();
+
+    /** Passes the accounts and the rooms to the sink. */
+    void readOwners(ImportSink sink) throws IOException, ConsoleException;
+
+    /** Passes everything else to the sink. */
+    void readData(ImportSink sink) throws IOException, ConsoleException;
+}

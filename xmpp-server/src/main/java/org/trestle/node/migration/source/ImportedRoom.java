@@ -1,0 +1,26 @@
+package org.trestle.node.migration.source;
+
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.feature.muc.model.RoomConfig;
+import org.trestle.xmpp.feature.muc.model.RoomPrivacy;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.xml.Element;
+
+/**
+ * A persistent room of another server.
+ *
+ * @param affiliations the names of the affiliations (XEP-0045 5.2), by bare JID or domain
+ * @param nicknames the reserved nicknames, by bare JID
+ * @param subject empty if the room has none
+ * @param subjectAuthor the nickname of the occupant who set the subject, or empty
+ */
+public record ImportedRoom(
+        BareJid address,
+        RoomConfig config,
+        RoomPrivacy privacy,
+        Map<String, String> affiliations,
+        Map<String, String> nicknames,
+        String subject,
+        String subjectAuthor,
+        @Nullable Element vCard) {}

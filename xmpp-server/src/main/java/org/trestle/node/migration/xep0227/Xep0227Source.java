@@ -1,0 +1,156 @@
+package org.trestle.node.migration.xep0227;
+
+import java.io.IOException;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.BiConsumer;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.scram.ScramKey;
+import org.trestle.node.migration.source.DamagedInputException;
+import org.trestle.node.migration.source.ImportElements;
+import org.trestle.node.migration.source.ImportSink;
+import org.trestle.node.migration.source.ImportSource;
+import org.trestle.node.migration.source.InputFiles;
+import org.trestle.node.migration.source.ScramCredentials;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.xml.Element;
+
+/** Reads the servers, hosts and users in XEP-0227 files, and follows their XInclude references (XEP-0227 5). */
+public final class Xep0227Source implements ImportSource {
+    public static final String NAMESPACE = "urn:xmpp:pie:0";
+    public static final String SCRAM = NAMESPACE + "#scram";
+    public static final String ARCHIVE = NAMESPACE + "#mam";
+
+    private static final String XINCLUDE = "http://www.w3.org/2001/XInclude";
+
+    /** The server's file includes those of its hosts, which include those of their users. */
+    private static final int MAX_INCLUDE_DEPTH = 3;
+
+    private interface UserReader {
+        void read(XmlFile file, BareJid account) throws IOException, ConsoleException;
+    }
+
+    private final InputFiles files;
+    private final List<String> names;
+
+    public Xep0227Source(InputFiles files, List<String> names) {
+        this.files = files;
+        this.names = List.copyOf(names);
+    }
+
+    @Override
+    public String format() {
+        return "XEP-0227";
+    }
+
+    @Override
+    public void readOwners(ImportSink sink) throws IOException, ConsoleException {
+        Pass pass = new Pass((file, account) -> readCredentials(file, account, sink), sink::skipped);
+        for (String name : names) {
+            pass.file(name, null, 0);
+        }
+    }
+
+    @Override
+    public void readData(ImportSink sink) throws IOException, ConsoleException {
+        Pass pass =
+                new Pass((file, account) -> new Xep0227UserReader(file, account, sink).read(), (what, reason) -> {});
+        for (String name : names) {
+            pass.file(name, null, 0);
+        }
+    }
+
+    private static void readCredentials(XmlFile file, BareJid account, ImportSink sink)
+            throws IOException, ConsoleException {
+        String password = file.tag().attribute("password");
+        List<ScramKey> keys = new ArrayList<>();
+        for (int user = file.depth(); file.nextChild(user); ) {
+            if (file.tag().is("scram-credentials", SCRAM)) {
+                Element credentials = file.element();
+                sink.attempt(() -> "the password of " + account, () -> keys.add(key(credentials)));
+            }
+        }
+        sink.attempt(account::toString, () -> sink.account(account, password, keys));
+    }
+
+    private static ScramKey key(Element credentials) {
+        Function<String, String> value =
+                name -> ImportElements.required(credentials, name, SCRAM).text().strip();
+        return ScramCredentials.ofBase64(
+                value.apply("salt"),
+                Long.parseLong(value.apply("iter-count")),
+                value.apply("stored-key"),
+                value.apply("server-key"));
+    }
+
+    /** One walk through all files. Only the first reports the elements that it skips outside of users. */
+    private final class Pass {
+        private final UserReader users;
+        private final BiConsumer<String, String> skipped;
+
+        Pass(UserReader users, BiConsumer<String, String> skipped) {
+            this.users = users;
+            this.skipped = skipped;
+        }
+
+        void file(String name, @Nullable String host, int includes) throws IOException, ConsoleException {
+            try (XmlFile file = new XmlFile(name, files.open(name))) {
+                while (file.nextChild(0)) {
+                    if (!file.tag().namespace().equals(NAMESPACE)) {
+                        throw file.damaged("the root element is not in the namespace " + NAMESPACE + " of XEP-0227");
+                    }
+                    element(file, host, includes);
+                }
+            }
+        }
+
+        private void element(XmlFile file, @Nullable String host, int includes) throws IOException, ConsoleException {
+            Element tag = file.tag();
+            if (tag.is("server-data", NAMESPACE) || tag.is("host", NAMESPACE)) {
+                for (int parent = file.depth(); file.nextChild(parent); ) {
+                    element(file, tag.attribute("jid"), includes);
+                }
+            } else if (tag.is("include", XINCLUDE)) {
+                file(included(file, tag, includes), host, includes + 1);
+            } else if (!tag.is("user", NAMESPACE)) {
+                skipped.accept(file.position(), "<" + tag.name() + "> is not part of XEP-0227");
+            } else if (host != null
+                    && tag.attribute("name") != null
+                    && Jid.parse(tag.attribute("name") + "@" + host) instanceof BareJid account) {
+                users.read(file, account);
+            } else {
+                skipped.accept(
+                        "the user " + tag.attribute("name") + " (" + file.position() + ")",
+                        "its name and host are not a valid address");
+            }
+        }
+
+        /** A file from another server must not be able to name the operator's other files. */
+        private String included(XmlFile file, Element include, int includes) throws DamagedInputException {
+            String path;
+            try {
+                URI reference = new URI(Objects.requireNonNullElse(include.attribute("href"), "")
+                        .replace(" ", "%20"));
+                path = reference.isAbsolute() || reference.getAuthority() != null ? "" : reference.getPath();
+            } catch (URISyntaxException invalid) {
+                path = "";
+            }
+            if (path.isEmpty()
+                    || path.startsWith("/")
+                    || List.of(path.split("/")).contains("..")) {
+                throw file.damaged(
+                        "an included file must be given by a relative path inside the directory of the export");
+            }
+            if (includes == MAX_INCLUDE_DEPTH) {
+                throw file.damaged("files include each other more than " + MAX_INCLUDE_DEPTH + " levels deep");
+            }
+            return file.name().substring(0, file.name().lastIndexOf('/') + 1) + path;
+        }
+    }
+}

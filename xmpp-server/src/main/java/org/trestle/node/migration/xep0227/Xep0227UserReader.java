@@ -1,0 +1,154 @@
+package org.trestle.node.migration.xep0227;
+
+import java.io.IOException;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Objects;
+import org.trestle.node.migration.source.ImportElements;
+import org.trestle.node.migration.source.ImportSink;
+import org.trestle.node.migration.source.ImportedNode;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.xmpp.form.DataForm;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.xml.Element;
+import org.trestle.xmpp.xml.Namespaces;
+
+/** Reads the data of one user, except for the credentials (XEP-0227 4.3 to 4.11). */
+final class Xep0227UserReader {
+    private static final String PUBSUB = "http://jabber.org/protocol/pubsub";
+    private static final String PUBSUB_OWNER = PUBSUB + "#owner";
+    private static final String PRIVACY = "jabber:iq:privacy";
+
+    private interface RecordHandler {
+        void accept(Element element) throws ConsoleException;
+    }
+
+    private final XmlFile file;
+    private final BareJid account;
+    private final ImportSink sink;
+
+    Xep0227UserReader(XmlFile file, BareJid account, ImportSink sink) {
+        this.file = file;
+        this.account = account;
+        this.sink = sink;
+    }
+
+    void read() throws IOException, ConsoleException {
+        for (int user = file.depth(); file.nextChild(user); ) {
+            Element tag = file.tag();
+            switch (tag.namespace() + " " + tag.name()) {
+                case Xep0227Source.SCRAM + " scram-credentials" -> {}
+                case ImportElements.ROSTER + " query" -> children(item -> sink.contact(account, item));
+                // Prosody writes subscription requests without their namespace.
+                case Namespaces.CLIENT + " presence", Xep0227Source.NAMESPACE + " presence" ->
+                    record(presence -> sink.subscriptionRequest(account, presence));
+                case "vcard-temp vCard" -> record(vCard -> sink.vCard(account, vCard));
+                case "jabber:iq:private query" -> children(element -> sink.privateXml(account, element));
+                case PRIVACY + " query" -> record(this::privacyLists);
+                case Xep0227Source.NAMESPACE + " offline-messages" -> children(this::offlineMessage);
+                case Xep0227Source.ARCHIVE + " archive" -> children(this::archivedMessage);
+                case ImportElements.MAM + " prefs" ->
+                    record(preferences -> sink.archivePreferences(account, preferences));
+                case PUBSUB_OWNER + " pubsub" -> record(this::nodes);
+                case PUBSUB + " pubsub" -> items();
+                default ->
+                    sink.skipped(
+                            "<" + tag.name() + " xmlns='" + tag.namespace() + "'> of " + account,
+                            "this kind of data is not imported");
+            }
+        }
+    }
+
+    private void record(RecordHandler handler) throws IOException, ConsoleException {
+        Element element = file.element();
+        sink.attempt(
+                () -> "<" + element.name() + "> of " + account + " (" + file.position() + ")",
+                () -> handler.accept(element));
+    }
+
+    private void children(RecordHandler handler) throws IOException, ConsoleException {
+        for (int parent = file.depth(); file.nextChild(parent); ) {
+            record(handler);
+        }
+    }
+
+    private void offlineMessage(Element message) throws ConsoleException {
+        sink.offlineMessage(account, Objects.requireNonNullElse(ImportElements.delay(message), Instant.EPOCH), message);
+    }
+
+    private void archivedMessage(Element result) throws ConsoleException {
+        Element forwarded = ImportElements.required(result, "forwarded", "urn:xmpp:forward:0");
+        Instant time = ImportElements.delay(forwarded);
+        if (time == null) {
+            throw new IllegalArgumentException("the message has no time");
+        }
+        sink.archivedMessage(
+                account,
+                ImportElements.required(result, "id"),
+                time,
+                ImportElements.required(forwarded, "message", Namespaces.CLIENT));
+    }
+
+    /** The block list is the part of the default privacy list that denies everything for one address (XEP-0191 5). */
+    private void privacyLists(Element query) throws ConsoleException {
+        Element chosen = query.child("default", PRIVACY);
+        for (Element list : query.children()) {
+            boolean isDefault = chosen != null && Objects.equals(chosen.attribute("name"), list.attribute("name"));
+            for (Element rule : list.children()) {
+                if (isDefault
+                        && "jid".equals(rule.attribute("type"))
+                        && "deny".equals(rule.attribute("action"))
+                        && rule.children().isEmpty()) {
+                    sink.attempt(
+                            () -> "a blocked address of " + account,
+                            () -> sink.blocked(account, Jid.of(ImportElements.required(rule, "value"))));
+                } else {
+                    sink.skipped("a privacy rule of " + account, ImportElements.UNSUPPORTED_PRIVACY_RULE);
+                }
+            }
+        }
+    }
+
+    private void nodes(Element owner) throws ConsoleException {
+        Map<String, ImportedNode> nodes = new LinkedHashMap<>();
+        for (Element part : owner.children()) {
+            ImportedNode node = nodes.computeIfAbsent(
+                    ImportElements.required(part, "node"),
+                    name -> new ImportedNode(name, new HashMap<>(), new HashMap<>(), new ArrayList<>()));
+            for (Element entry : part.children()) {
+                DataForm form = entry.is("x", DataForm.NAMESPACE) ? DataForm.read(entry) : null;
+                if (form != null) {
+                    form.fields().forEach(field -> node.options().put(field.var(), field.values()));
+                } else if (entry.name().equals("affiliation")) {
+                    node.affiliations()
+                            .put(ImportElements.required(entry, "jid"), ImportElements.required(entry, "affiliation"));
+                } else if ("subscribed".equals(entry.attribute("subscription"))
+                        || "subscribed".equals(entry.attribute("subscribed"))) {
+                    // Prosody uses the second attribute.
+                    node.subscribers().add(ImportElements.required(entry, "jid"));
+                }
+            }
+        }
+        for (ImportedNode node : nodes.values()) {
+            sink.attempt(() -> "the node " + node.name() + " of " + account, () -> sink.pepNode(account, node));
+        }
+    }
+
+    private void items() throws IOException, ConsoleException {
+        for (int pubsub = file.depth(); file.nextChild(pubsub); ) {
+            Element items = file.tag();
+            children(item -> {
+                Element payload = item.firstChild();
+                if (payload == null) {
+                    throw new IllegalArgumentException("the item has no payload");
+                }
+                sink.pepItem(
+                        account, ImportElements.required(items, "node"), ImportElements.required(item, "id"), payload);
+            });
+        }
+    }
+}
