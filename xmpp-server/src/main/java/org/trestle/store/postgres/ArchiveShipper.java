@@ -60,11 +60,13 @@ final class ArchiveShipper {
     /**
      * Ships the next batch, and returns the number of the last operation in the database. Any node may do this at any time.
      * Throws {@link StoreException} if this node's copy is incomplete.
+     *
+     * @param timeout applies to each deletion, which may remove a whole archive
      */
     long shipBatch(PostgresDatabase database, RecordHead head, Duration timeout) throws SQLException {
-        return database.transaction(timeout, sql -> {
+        return database.transaction(sql -> {
             // The server ends the transaction of a node that has frozen, which would otherwise keep the lock.
-            sql.update("SET LOCAL idle_in_transaction_session_timeout = '30s'");
+            sql.update("SET LOCAL idle_in_transaction_session_timeout = '30s'; SET LOCAL lock_timeout = '5s'");
             long shipped = shipped(sql, head, true);
             if (shipped >= head.sequence()) {
                 return shipped;
@@ -72,7 +74,7 @@ final class ArchiveShipper {
             OperationBatch batch = await(store.locally(
                     copy -> copy.completeEngine().scan(shipped, head.sequence(), BATCH_BYTES),
                     new OperationBatch(List.of(), shipped, 0, 0)));
-            new PostgresWriter(sql, new RecordIds(head.seed())).apply(batch.operations());
+            new PostgresWriter(sql, new RecordIds(head.seed()), timeout).apply(batch.operations());
             ShippingProgress.write(sql, head, batch.through());
             return batch.through();
         });
@@ -85,7 +87,6 @@ final class ArchiveShipper {
                 ? 0
                 : now.minus(Duration.ofDays(limits.retentionDays())).toEpochMilli();
         List<StoreOperation> deletions = database.transaction(
-                PostgresDatabase.READ_TIMEOUT,
                 sql -> PostgresWriter.overdueDeletions(sql, before, limits.archiveBytes(), RECORDS_PER_DELETION));
         if (!deletions.isEmpty()) {
             StoreWrite write = store.write();

@@ -15,11 +15,11 @@ final class PostgresDatabase implements AutoCloseable {
     /** The connections of one node: one for shipping, and the others for queries. */
     static final int MAX_CONNECTIONS = 5;
 
-    /** The timeout for a response during a query. */
-    static final Duration READ_TIMEOUT = Duration.ofSeconds(15);
+    /** The timeout for a response, except during a deletion. */
+    static final Duration RESPONSE_TIMEOUT = Duration.ofSeconds(15);
 
-    /** The timeout for a response during shipping, where one statement may delete a whole archive. */
-    static final Duration WRITE_TIMEOUT = Duration.ofMinutes(10);
+    /** The timeout for a deletion, which may remove a whole archive. */
+    static final Duration DELETION_TIMEOUT = Duration.ofMinutes(10);
 
     private static final int CONNECT_TIMEOUT_SECONDS = 5;
 
@@ -55,7 +55,7 @@ final class PostgresDatabase implements AutoCloseable {
         source.setApplicationName("trestle");
         source.setTargetServerType("primary");
         source.setConnectTimeout(CONNECT_TIMEOUT_SECONDS);
-        source.setSocketTimeout((int) READ_TIMEOUT.toSeconds());
+        source.setSocketTimeout((int) RESPONSE_TIMEOUT.toSeconds());
         source.setTcpKeepAlive(true);
         source.setReWriteBatchedInserts(true);
         source.setLogServerErrorDetail(false); // The details of an error can quote a message.
@@ -81,7 +81,7 @@ final class PostgresDatabase implements AutoCloseable {
     }
 
     /** Runs a transaction. The pool rolls it back if it fails. */
-    <T> T transaction(Duration timeout, Work<T> work) throws SQLException {
+    <T> T transaction(Work<T> work) throws SQLException {
         try (Connection connection = pool.getConnection()) {
             SqlSession sql = new SqlSession(connection);
             if (!migrated) {
@@ -89,11 +89,17 @@ final class PostgresDatabase implements AutoCloseable {
                 connection.commit();
                 migrated = true;
             }
-            connection.setNetworkTimeout(Runnable::run, (int) timeout.toMillis());
             T result = work.run(sql);
             connection.commit();
             return result;
         }
+    }
+
+    /** Returns whether a statement has merely run out of time, because it is slow or another node holds its lock. */
+    static boolean isBusy(Exception failure) {
+        // The states are query_canceled and lock_not_available.
+        return failure instanceof SQLException sql
+                && ("57014".equals(sql.getSQLState()) || "55P03".equals(sql.getSQLState()));
     }
 
     /** Describes a failure in one line, by the driver's reason instead of the pool's timeout. */

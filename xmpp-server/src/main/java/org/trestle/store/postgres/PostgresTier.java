@@ -195,6 +195,9 @@ public final class PostgresTier implements ArchiveTier, AutoCloseable {
     }
 
     private void failed(Exception failure) {
+        if (PostgresDatabase.isBusy(failure)) {
+            return;
+        }
         String reason = PostgresDatabase.describe(failure);
         if (problem == null && !background.isShutdown()) {
             LOG.warn("PostgreSQL is unavailable; the nodes keep all new messages until it is back: {}", reason);
@@ -213,7 +216,7 @@ public final class PostgresTier implements ArchiveTier, AutoCloseable {
         }
         // After a failure every node ships, because only a write proves that the database works again.
         if (head != null && shipped < head.sequence() && (leads || problem != null)) {
-            shipped = shipper.shipBatch(database(), head, PostgresDatabase.WRITE_TIMEOUT);
+            shipped = shipper.shipBatch(database(), head, PostgresDatabase.DELETION_TIMEOUT);
         }
         if (problem != null) {
             LOG.info("PostgreSQL is available again");
@@ -243,11 +246,8 @@ public final class PostgresTier implements ArchiveTier, AutoCloseable {
 
     private void check(@Nullable RecordHead head) throws SQLException {
         shipped = database()
-                .transaction(
-                        PostgresDatabase.READ_TIMEOUT,
-                        sql -> head == null
-                                ? ShippingProgress.read(sql, false).shipped()
-                                : shipper.shipped(sql, head, false));
+                .transaction(sql ->
+                        head == null ? ShippingProgress.read(sql, false).shipped() : shipper.shipped(sql, head, false));
     }
 
     @Override
@@ -293,7 +293,7 @@ public final class PostgresTier implements ArchiveTier, AutoCloseable {
     private <T> T readNow(RecordHead head, Read<T> read) {
         try {
             for (int batches = 0; batches <= MAX_BATCHES_BEFORE_QUERY && problem == null; batches++) {
-                Optional<T> result = database().transaction(PostgresDatabase.READ_TIMEOUT, sql -> {
+                Optional<T> result = database().transaction(sql -> {
                     // The timeout is below that of the connection, so that a slow query does not count as an outage.
                     sql.update(
                             "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL statement_timeout = '10s'");
@@ -305,12 +305,10 @@ public final class PostgresTier implements ArchiveTier, AutoCloseable {
                     queries.increment();
                     return result.get();
                 }
-                shipper.shipBatch(database(), head, PostgresDatabase.READ_TIMEOUT);
+                shipper.shipBatch(database(), head, PostgresDatabase.RESPONSE_TIMEOUT);
             }
         } catch (SQLException failure) {
-            if (!"57014".equals(failure.getSQLState())) { // This state is query_canceled.
-                failed(failure);
-            }
+            failed(failure);
         }
         throw unavailable();
     }

@@ -3,6 +3,7 @@ package org.trestle.store.postgres;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
@@ -27,6 +28,7 @@ final class PostgresWriter {
 
     private final SqlSession sql;
     private final PostgresReader reader;
+    private final Duration deletionTimeout;
 
     // Consecutive additions are collected, and written by flush().
     private final List<@Nullable Object[]> rows = new ArrayList<>();
@@ -37,7 +39,8 @@ final class PostgresWriter {
 
     private record ImportedId(UUID archive, String id) {}
 
-    PostgresWriter(SqlSession sql, RecordIds ids) {
+    PostgresWriter(SqlSession sql, RecordIds ids, Duration deletionTimeout) {
+        this.deletionTimeout = deletionTimeout;
         this.sql = sql;
         this.reader = new PostgresReader(sql, ids);
     }
@@ -53,7 +56,9 @@ final class PostgresWriter {
                     || operation instanceof StoreOperation.Delete
                     || operation instanceof StoreOperation.Evict)) {
                 flush();
+                sql.timeout(deletionTimeout);
                 change(operation);
+                sql.timeout(PostgresDatabase.RESPONSE_TIMEOUT);
             }
         }
         flush();

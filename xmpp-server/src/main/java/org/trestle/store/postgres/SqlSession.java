@@ -4,6 +4,7 @@ import java.sql.Connection;
 import java.sql.PreparedStatement;
 import java.sql.ResultSet;
 import java.sql.SQLException;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -21,6 +22,11 @@ record SqlSession(Connection connection) {
             statement.setObject(i + 1, arguments[i]);
         }
         return statement;
+    }
+
+    /** Sets how long to wait for each response. A response that takes longer closes the connection. */
+    void timeout(Duration timeout) throws SQLException {
+        connection.setNetworkTimeout(Runnable::run, (int) timeout.toMillis());
     }
 
     void update(String sql, Object... arguments) throws SQLException {

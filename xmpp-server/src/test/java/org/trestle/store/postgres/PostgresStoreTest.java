@@ -109,7 +109,7 @@ final class PostgresStoreTest extends StoreConformance {
         enable();
         ArchiveShipper shipper = new ArchiveShipper(store, tables);
         RecordHead head = Objects.requireNonNull(store.head());
-        long shipped = shipper.shipBatch(database, head, PostgresDatabase.READ_TIMEOUT);
+        long shipped = shipper.shipBatch(database, head, PostgresDatabase.RESPONSE_TIMEOUT);
         assertEquals(head.sequence(), shipped);
         cluster.runUntil(
                 () -> localRecords() == 0 || (shipper.evict(settings, Long.MAX_VALUE, shipped) && localRecords() == 0));
@@ -132,8 +132,7 @@ final class PostgresStoreTest extends StoreConformance {
     }
 
     private long inDatabase() throws Exception {
-        return database.transaction(
-                PostgresDatabase.READ_TIMEOUT, sql -> sql.number("SELECT count(*) FROM trestle_records"));
+        return database.transaction(sql -> sql.number("SELECT count(*) FROM trestle_records"));
     }
 
     @Test
@@ -230,7 +229,7 @@ final class PostgresStoreTest extends StoreConformance {
 
     /** Puts the database back to an earlier operation, as a failover to a lagging replica does. */
     private void rewind(long sequence) throws SQLException {
-        database.transaction(PostgresDatabase.READ_TIMEOUT, sql -> {
+        database.transaction(sql -> {
             sql.update("UPDATE trestle_progress SET shipped = ?", sequence);
             sql.update("DELETE FROM trestle_records WHERE sequence > ?", sequence);
             return true;
@@ -253,7 +252,7 @@ final class PostgresStoreTest extends StoreConformance {
                     () -> intruder.shipBatch(
                             database,
                             Objects.requireNonNull(other.node(0).store.head()),
-                            PostgresDatabase.READ_TIMEOUT));
+                            PostgresDatabase.RESPONSE_TIMEOUT));
         }
         assertEquals("a", read(ArchiveQuery.of(ALICE)));
     }
@@ -274,7 +273,7 @@ final class PostgresStoreTest extends StoreConformance {
                         PostgresSchema.MIGRATIONS.stream(),
                         Stream.of("ALTER TABLE trestle_archives ADD COLUMN note text"))
                 .toList();
-        assertEquals(next.size(), database.<Long>transaction(PostgresDatabase.READ_TIMEOUT, sql -> {
+        assertEquals(next.size(), database.<Long>transaction(sql -> {
             PostgresSchema.migrate(sql, next);
             PostgresSchema.migrate(sql, next);
             return sql.number("SELECT count(*) FROM trestle_migrations");
