@@ -145,7 +145,7 @@ final class NodeAdministration {
     private List<Capability> withCommands(SshAccess sshAccess, SshPortState sshEndpoint) {
         return Capabilities.of(new Capabilities.Dependencies(
                 cluster,
-                new GuardedMembership(cluster, cluster, runtime.store),
+                new GuardedMembership(cluster, cluster, runtime.store, services.files.uploads::soleCopies),
                 settings,
                 access.accounts,
                 access.ldap,

@@ -1,5 +1,6 @@
 package org.trestle.deploy.edge;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
 import static org.junit.jupiter.api.Assertions.assertTrue;
@@ -10,7 +11,10 @@ import static org.trestle.deploy.edge.OutsideClient.TURN_PORT;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.Socket;
+import java.net.URI;
+import java.security.MessageDigest;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -64,6 +68,42 @@ final class EdgeClientsIT extends EdgeScenarios {
         }
         site.awaitOutput("node1", "xmpp refusals", Pattern.quote(client.source()));
         site.awaitOutput("node1", "xmpp log", "login +client=" + Pattern.quote(client.source()) + " ");
+    }
+
+    @Test
+    void filesTravelThroughTheEdge() throws Exception {
+        OutsideClient outside = through("dmz1");
+        try (RawClient client = outside.login(CLIENT_PORT, USER)) {
+            String file = "x".repeat(1 << 20);
+            client.write("<iq type='get' id='u' to='upload." + DmzSite.DOMAIN
+                    + "'><request xmlns='urn:xmpp:http:upload:0' filename='a' size='" + file.length() + "'/></iq>");
+            String slot = client.await("<slot.*</slot>");
+            URI url = URI.create(RawClient.attribute(slot, "url"));
+            assertEquals(DmzSite.PUBLIC_NAME, url.getAuthority());
+            String authorization = "Authorization: " + slot.replaceFirst(".*>(Bearer \\w+)<.*", "$1") + "\r\n";
+            assertTrue(outside.https(HTTPS_PORT, "PUT " + url.getRawPath(), authorization, file)
+                    .startsWith("HTTP/1.1 201 "));
+            assertTrue(
+                    outside.https(HTTPS_PORT, "GET " + url.getRawPath(), "", "").endsWith("\r\n\r\n" + file));
+
+            String query = "<iq type='%s' id='p' to='proxy." + DmzSite.DOMAIN
+                    + "'><query xmlns='http://jabber.org/protocol/bytestreams' sid='s'>%s</query></iq>";
+            client.write(query.formatted("get", ""));
+            assertEquals(DmzSite.PUBLIC_NAME, RawClient.attribute(client.await("<streamhost[^>]*>"), "host"));
+            String hash = HexFormat.of()
+                    .formatHex(MessageDigest.getInstance("SHA-1")
+                            .digest(("s" + client.jid() + "b@example.org/c").getBytes(UTF_8)));
+            try (RawClient sender = outside.plain(HTTPS_PORT);
+                    RawClient receiver = outside.plain(HTTPS_PORT)) {
+                for (RawClient party : List.of(sender, receiver)) {
+                    party.write("\5\1\0\5\1\0\3(" + hash + "\0\0");
+                    party.await(hash);
+                }
+                client.write(query.formatted("set", "<activate>b@example.org/c</activate>"));
+                sender.write("relayed");
+                receiver.await("relayed");
+            }
+        }
     }
 
     private void awaitSession(String jid, String address) {

@@ -7,6 +7,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
+import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Membership;
@@ -15,13 +16,17 @@ import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.store.replica.ReplicatedStore;
 
-/** Keeps a member in the cluster while the others still need its copy of the store. */
+/** Keeps a member in the cluster while the others still need its copy of the store or of an uploaded file. */
 public final class GuardedMembership implements Membership {
     private final Membership membership;
     private final Cluster cluster;
     private final ReplicatedStore store;
+    private final ToLongFunction<NodeId> soleCopies;
 
-    public GuardedMembership(Membership membership, Cluster cluster, ReplicatedStore store) {
+    /** @param soleCopies counts the uploaded files that only this member has, and that others can still copy from it */
+    public GuardedMembership(
+            Membership membership, Cluster cluster, ReplicatedStore store, ToLongFunction<NodeId> soleCopies) {
+        this.soleCopies = soleCopies;
         this.membership = membership;
         this.cluster = cluster;
         this.store = store;
@@ -44,6 +49,18 @@ public final class GuardedMembership implements Membership {
      * except when the leaving member has the only complete copy, because waiting then avoids the loss.
      */
     CompletionStage<Void> check(NodeId leaving, boolean force, Consumer<String> progress) {
+        long files = soleCopies.applyAsLong(leaving);
+        if (files > 0) {
+            String risk = "the member that leaves has the only copy of " + files + " uploaded "
+                    + (files == 1 ? "file" : "files");
+            if (!force) {
+                return CompletableFuture.failedFuture(
+                        new MembershipException(
+                                risk
+                                        + ". Wait until \"xmpp upload status\" shows no files with too few copies, or repeat the command with --force"));
+            }
+            progress.accept("WARNING: " + risk);
+        }
         if (store.head() == null) {
             return CompletableFuture.completedFuture(null);
         }

@@ -3,10 +3,15 @@ package org.trestle.node.upload;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.time.Instant;
+import java.util.Collections;
+import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.time.Timers;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.node.upload.catalog.SlotIssuer;
@@ -88,6 +93,25 @@ public final class UploadService implements FileServices.Uploads, AutoCloseable 
             return "waiting until all nodes have been upgraded";
         }
         return origin() == null ? "not offered, because this node serves no HTTPS and no URL is set" : null;
+    }
+
+    /** Counts the files that no other member holds. Returns 0 if no other member could copy them from this one now. */
+    public long soleCopies(NodeId member) {
+        List<ClusterStatus.Peer> peers = cluster.status().peers();
+        List<NodeId> others = peers.stream()
+                .map(ClusterStatus.Peer::id)
+                .filter(id -> !id.equals(member))
+                .toList();
+        if (!cluster.serving()
+                || others.isEmpty()
+                || peers.stream().noneMatch(peer -> peer.id().equals(member) && peer.up())) {
+            return 0;
+        }
+        return store.all()
+                .flatMap(upload -> Stream.ofNullable(upload.stored()))
+                .filter(file ->
+                        !file.inS3() && file.holders().contains(member) && Collections.disjoint(file.holders(), others))
+                .count();
     }
 
     public boolean isOffered() {

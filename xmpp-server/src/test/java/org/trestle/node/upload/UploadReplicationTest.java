@@ -18,14 +18,19 @@ import java.time.Instant;
 import java.util.Arrays;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.NodeId;
 import org.trestle.net.http.HttpLimits;
 import org.trestle.node.diagnostics.alarms.Alarm;
+import org.trestle.node.store.GuardedMembership;
 import org.trestle.node.upload.catalog.UploadRecord;
 import org.trestle.node.upload.catalog.UploadSettingsStore;
 import org.trestle.node.upload.catalog.UploadStore;
@@ -99,6 +104,24 @@ final class UploadReplicationTest {
         assertEquals(List.of(), cluster.holders());
         cluster.node(1).member.up = true;
         assertEquals(201, cluster.node(0).put(slot, CONTENT));
+    }
+
+    @Test
+    void aMemberWithTheOnlyCopyCannotBeRemovedUntilAnotherHasOne() throws Exception {
+        UploadCluster.Node node = cluster.node(0);
+        node.upload("a", null, CONTENT);
+        cluster.nodes.forEach(each -> each.member.level = 1); // This suspends the repairs.
+        UploadRecord upload = node.service.store.all().findFirst().orElseThrow();
+        node.service.store.save(upload.with(onlyFile()
+                .at(List.of(node.member.self(), new NodeId("f".repeat(16))), false)));
+        CompletionStage<Void> removal = new GuardedMembership(null, node.member, null, node.service::soleCopies)
+                .remove(node.member.self(), false, step -> {});
+        assertTrue(Failures.describe(assertThrows(
+                        ExecutionException.class,
+                        () -> removal.toCompletableFuture().get()))
+                .contains("only copy of 1 uploaded file"));
+        cluster.nodes.forEach(each -> each.member.level = Cluster.RESOURCE_LIMITS);
+        cluster.await("another member has a copy", () -> node.service.soleCopies(node.member.self()) == 0);
     }
 
     @Test
