@@ -74,7 +74,15 @@ final class BackupSections {
                 }
             }
         }
-        restore(file, owner -> !exists(before, owner) && exists(after, owner));
+        restore(file, owner -> isBroughtBack(owner, before, after));
+    }
+
+    private static boolean isBroughtBack(String owner, TablesImage before, TablesImage after) {
+        Row former = before.get(RoomBackup.ROOMS, owner);
+        Row room = after.get(RoomBackup.ROOMS, owner);
+        return (former != null && room != null)
+                ? !RoomBackup.isSameRoom(former, room)
+                : !exists(before, owner) && exists(after, owner);
     }
 
     void restore(BackupFile file, Predicate<String> owners) throws ConsoleException, IOException {

@@ -109,6 +109,10 @@ public final class GuardedMembership implements Membership {
 
     @Override
     public CompletionStage<Void> join(NodeAddress member, String token, boolean dropData, Consumer<String> progress) {
+        if (store.head() != null && !cluster.status().clustered()) {
+            progress.accept(
+                    "the cluster's archives and profiles replace those of this node, whose file is kept for seven days");
+        }
         return membership.join(member, token, dropData, progress);
     }
 

@@ -20,6 +20,7 @@ import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.store.ArchiveName;
 import org.trestle.store.ArchiveQuery;
+import org.trestle.store.StoreWrite;
 import org.trestle.store.replica.ReplicatedStore;
 import org.trestle.store.replica.StoreHealth;
 import org.trestle.store.replica.StoreLimits;
@@ -33,6 +34,7 @@ public final class StoreCommands implements Capability {
     private static final String ACCEPT_LOSS = "--accept-loss";
     private static final String OFF = "off";
     private static final int MAX_RETENTION_DAYS = 36_500;
+    private static final int MAX_ARCHIVES_PER_OWNER = 100;
     private static final int VERIFY_BATCH_BYTES = 1 << 20;
     private static final Duration SURVEY_TIMEOUT = Duration.ofSeconds(10);
 
@@ -119,7 +121,7 @@ public final class StoreCommands implements Capability {
         }
     }
 
-    private StoreLimits limits(Request request) throws ConsoleException {
+    StoreLimits limits(Request request) throws ConsoleException {
         ReadBarrier.await(cluster, request);
         StoreLimits old = StoreLimits.of(cluster.tables());
         StoreLimits limits = new StoreLimits(
@@ -166,25 +168,33 @@ public final class StoreCommands implements Capability {
         return text == null ? unchanged : StoreSizes.parse(option, text);
     }
 
-    private Confirmation erase(Request request) throws ConsoleException {
-        ArchiveName archive = ArchiveName.messagesOf(owner(request));
+    Confirmation erase(Request request) throws ConsoleException {
+        String owner = owner(request);
         ReadBarrier.await(cluster, request);
-        long messages = StoreBackup.await(store.query(
-                        ArchiveQuery.of(archive).max(0).counted(true).build()))
-                .total();
-        if (messages == 0) {
-            return Confirmation.of(archive.owner() + " has no archived messages");
+        StoreWrite write = store.write();
+        long messages = 0;
+        // The name of a room's archive depends on the room's identity.
+        for (ArchiveName archive :
+                StoreBackup.await(store.archivesAfter(new ArchiveName(owner, ""), MAX_ARCHIVES_PER_OWNER))) {
+            if (archive.owner().equals(owner)) {
+                messages += StoreBackup.await(store.query(
+                                ArchiveQuery.of(archive).max(0).counted(true).build()))
+                        .total();
+                write.trim(archive, Long.MAX_VALUE);
+            }
         }
-        String subject = messages + " archived " + (messages == 1 ? "message" : "messages") + " of " + archive.owner();
+        if (messages == 0) {
+            return Confirmation.of(owner + " has no archived messages");
+        }
+        String subject = messages + " archived " + (messages == 1 ? "message" : "messages") + " of " + owner;
         if (!request.has(FORCE)) {
             throw new ConsoleException(
                     ErrorCategory.CONFLICT,
                     "this would permanently delete " + subject
                             + ". Nothing was changed; repeat the command with --force");
         }
-        Await.appliedEverywhere(
-                cluster, store.write().trim(archive, Long.MAX_VALUE).commit());
-        return Confirmation.of("deleted " + subject + "; the other participants keep their copies");
+        Await.appliedEverywhere(cluster, write.commit());
+        return Confirmation.of("deleted " + subject);
     }
 
     private Confirmation verify(Request request) throws ConsoleException {

@@ -185,7 +185,7 @@ final class StoreRpc {
         for (NodeId peer : peers()) {
             result = result.exceptionallyCompose(failure -> isNotFound(failure)
                     ? CompletableFuture.failedFuture(failure)
-                    : cluster.rpc().call(peer, subject, request).thenApply(reply -> parse(reply, parser)));
+                    : cluster.rpc().callBulk(peer, subject, request).thenApply(reply -> parse(reply, parser)));
         }
         return result.exceptionallyCompose(
                 failure -> CompletableFuture.failedFuture(isNotFound(failure) ? failure : noCopy()));

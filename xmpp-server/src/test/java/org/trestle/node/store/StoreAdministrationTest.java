@@ -7,17 +7,22 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.store.StoreConformance.await;
 import static org.trestle.store.StoreConformance.bytes;
 
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Queue;
 import java.util.concurrent.ExecutionException;
 import org.junit.jupiter.api.Test;
 import org.trestle.node.backup.BackupSection;
 import org.trestle.node.console.Finding;
+import org.trestle.node.console.Request;
 import org.trestle.node.diagnostics.alarms.Alarm;
+import org.trestle.node.shell.ConsoleException;
 import org.trestle.store.ArchiveEntry;
+import org.trestle.store.ArchiveName;
 import org.trestle.store.ArchiveQuery;
 import org.trestle.store.ArchiveRecord;
 import org.trestle.store.KeyQuery;
@@ -79,6 +84,32 @@ final class StoreAdministrationTest extends StoreFixture {
         List<ArchiveRecord> rest = pages.next();
         assertEquals(List.of(150, "id1050"), List.of(rest.size(), rest.get(0).id()));
         assertEquals(List.of(), pages.next());
+    }
+
+    @Test
+    void commandsDeleteMessagesOnlyWithForce() throws Exception {
+        start(1);
+        ArchiveName room = new ArchiveName("a@rooms.example.org", "room 1");
+        await(store(0).write()
+                .append(List.of(new ArchiveEntry(room, "")), bytes("minutes"))
+                .commit());
+        chat("kept");
+        cluster.advance(Duration.ofDays(3));
+        StoreCommands commands = new StoreCommands(cluster.node(0).cluster, store(0));
+
+        assertThrows(
+                ConsoleException.class,
+                () -> commands.limits(new Request(List.of(), Map.of("--retention", "2"), null)));
+        assertEquals(
+                4,
+                commands.limits(new Request(List.of(), Map.of("--retention", "4"), null))
+                        .retentionDays());
+        assertThrows(ConsoleException.class, () -> commands.erase(new Request(List.of(room.owner()), Map.of(), null)));
+        assertEquals(List.of("minutes"), texts(0, room));
+
+        commands.erase(new Request(List.of(room.owner()), Map.of("--force", ""), null));
+        assertEquals(List.of(), texts(0, room));
+        assertEquals(List.of("kept"), texts(0, ALICE));
     }
 
     /** Leaves a node with a gap that it cannot fill yet. */

@@ -50,6 +50,11 @@ public final class RoomBackup {
                 || table.startsWith(RoomStore.TABLE_PREFIX);
     }
 
+    /** Whether two rows of {@link #ROOMS} describe the same room, and not two successive rooms at one address. */
+    public static boolean isSameRoom(Row one, Row other) {
+        return Room.decode(one).salt().equals(Room.decode(other).salt());
+    }
+
     /** Returns the rows of a room table that belong in a backup. */
     public static Iterator<Row> rowsToSave(TablesImage tables, String table) {
         Set<String> persistent = persistentRooms(tables);
