@@ -82,6 +82,9 @@ public interface Accounts {
      */
     CompletionStage<ImportReport> importAll(byte[] file, boolean passwords, Predicate<ImportReport> shouldContinue);
 
+    /** Returns whether a domain takes its accounts from a directory, whose names strangers must not register. */
+    boolean hasExternalSource(String domain);
+
     /** Returns the accounts' FAST tokens. Changing the password or disabling an account revokes its tokens. */
     FastTokenStore tokens();
 

@@ -335,6 +335,11 @@ public final class TableAccounts implements Accounts, Credentials {
     }
 
     @Override
+    public boolean hasExternalSource(String domain) {
+        return external.hasSource(domain);
+    }
+
+    @Override
     public FastTokenStore tokens() {
         return tokens;
     }

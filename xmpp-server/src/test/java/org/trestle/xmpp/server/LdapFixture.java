@@ -17,7 +17,9 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.trestle.auth.accounts.Accounts;
+import org.trestle.auth.accounts.DeletedNames;
 import org.trestle.auth.accounts.PasswordStore;
+import org.trestle.auth.accounts.ServedDomains;
 import org.trestle.auth.accounts.TableAccounts;
 import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.cert.ClientCertificates;
@@ -55,7 +57,10 @@ abstract class LdapFixture extends RealServers {
     @Override
     SaslMechanisms mechanisms() {
         TestCluster.Node node = cluster.node(0);
-        TableAccounts accounts = (TableAccounts) node.accounts;
+        DeletedNames names =
+                new DeletedNameCleanup(node, node.store, cluster.timers, Runnable::run, node.registry).names();
+        TableAccounts accounts =
+                new TableAccounts(node.tables, derivation, cluster.timers::now, ServedDomains.ANY, names);
         service = new LdapService(
                 node,
                 accounts,

@@ -19,6 +19,7 @@ import org.trestle.auth.attempts.LoginRefusal;
 import org.trestle.auth.ldap.LdapClient;
 import org.trestle.auth.ldap.LdapSession;
 import org.trestle.auth.ldap.LdapStep;
+import org.trestle.cluster.api.Change;
 import org.trestle.node.console.ServerFunction;
 import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.ldap.TestLdapServer;
@@ -71,6 +72,27 @@ final class LdapLoginTest extends LdapFixture {
         assertEquals("not-authorized", logInWithToken("alice", token));
         accounts().passwd("alice@trestle.test", "own").toCompletableFuture().get(90, TimeUnit.SECONDS);
         assertEquals("success", logIn("alice", "own"));
+    }
+
+    @Test
+    void nobodyCanRegisterANameInADomainWithADirectory() throws Exception {
+        cluster.node(0)
+                .tables
+                .commit(Change.of()
+                        .put("settings", "registration", new byte[] {1})
+                        .build())
+                .toCompletableFuture()
+                .get(90, TimeUnit.SECONDS);
+        ldap.addUser("alice");
+        configure("");
+        String response = connect()
+                .send(
+                        OPEN
+                                + "<iq type='set' id='r'><query xmlns='jabber:iq:register'><username>ceo</username><password>pw</password></query></iq>")
+                .until("<iq [^>]*>")
+                .group();
+        assertContains(response, "type='error'");
+        assertFalse(accounts().exists("ceo@trestle.test"));
     }
 
     @Test

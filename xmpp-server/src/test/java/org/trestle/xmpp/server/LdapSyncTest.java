@@ -50,6 +50,11 @@ final class LdapSyncTest extends LdapFixture {
         configure("");
         Wire former = session("alice");
         addContact(former, "friend@example.org", "Friends");
+        former.send(
+                        "<iq type='set' id='private'><query xmlns='jabber:iq:private'><note xmlns='test'>diary</note></query></iq>")
+                .until("<iq [^>]*type='result'");
+        former.send("<message type='chat' to='alice@trestle.test/desk'><body>diary</body></message>")
+                .until("<stanza-id");
         accounts().admin("alice@trestle.test", true).toCompletableFuture().get(90, TimeUnit.SECONDS);
         String token = token("alice");
         ldap.delete("alice");
@@ -57,7 +62,18 @@ final class LdapSyncTest extends LdapFixture {
         if (synchronizedFirst) {
             assertContains(sync(""), "replaced: 1");
         }
-        assertFalse(roster(session("alice")).contains("friend"));
+        Wire successor = session("alice");
+        assertFalse(roster(successor).contains("friend"));
+        String stored = successor
+                        .send(
+                                "<iq type='get' id='private'><query xmlns='jabber:iq:private'><note xmlns='test'/></query></iq>")
+                        .until("id='private'.*?</iq>")
+                        .group()
+                + successor
+                        .send("<iq type='set' id='archive'><query xmlns='urn:xmpp:mam:2'/></iq>")
+                        .until("^.*<fin ")
+                        .group();
+        assertFalse(stored.contains("diary"), stored);
         former.until("<stream:error>");
         assertEquals("not-authorized", logInWithToken("alice", token));
         assertFalse(accounts().isAdmin("alice@trestle.test"));

@@ -156,6 +156,22 @@ final class Sasl2Test extends WebServers {
     }
 
     @Test
+    void bindingReportsTheEndOfTheArchiveInsteadOfSendingOfflineMessages() throws Exception {
+        cluster.withReplication();
+        Wire bob = client(0, "bob");
+        bob.send("<enable xmlns='urn:xmpp:sm:3'/>" + chat("alice@trestle.test", "offline")
+                        + "<r xmlns='urn:xmpp:sm:3'/>")
+                .until("<a [^>]*h='1'");
+        cluster.settleAll();
+        Wire phone = connect(1);
+        assertContains(scram(phone, AGENT + BIND), "<metadata xmlns='urn:xmpp:mam:2'>", "<end id=");
+        phone.send("<presence/>").until("<presence");
+        cluster.settleAll();
+        bob.send(chat("alice@trestle.test", "online"));
+        assertFalse(phone.until("^.*<body>online").group().contains("offline"));
+    }
+
+    @Test
     void stanzasThatArriveDuringTheBindingAreCounted() throws Exception {
         cluster.withReplication();
         Wire bob = client(0, "bob");

@@ -56,7 +56,9 @@ public final class RegisterFeature implements Feature {
         context.preAuthIq(
                 "query",
                 NAMESPACE,
-                (domain, request, peer) -> isOpen(services) && !context.isReserved(domain)
+                (domain, request, peer) -> isOpen(services)
+                                && !context.isReserved(domain)
+                                && !services.accounts().hasExternalSource(domain)
                         ? newAccounts.answer(domain, request, peer)
                         : CompletableFuture.completedFuture(refusal(
                                 request,
