@@ -2,6 +2,7 @@ package org.trestle.xmpp.feature.pubsub;
 
 import java.util.List;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
@@ -119,7 +120,10 @@ public final class PubSubFeature implements Feature {
         context.discovery()
                 .accountInfo(account ->
                         store.isAvailable() && !context.services().accounts().isTemporary(account) ? pep : null);
-        // Older clients look for these features on the server instead of the account.
-        STORAGE.forEach(namespace -> context.discovery().serverFeatureIf(namespace, store::isAvailable));
+        // Smack and older clients look for these features on the server instead of the account.
+        Stream.concat(
+                        STORAGE.stream(),
+                        Stream.of("", "#publish", "#access-whitelist").map(suffix -> PubSubNamespaces.PUBSUB + suffix))
+                .forEach(namespace -> context.discovery().serverFeatureIf(namespace, store::isAvailable));
     }
 }
