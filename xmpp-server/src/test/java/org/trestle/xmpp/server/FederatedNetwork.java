@@ -100,7 +100,7 @@ final class FederatedNetwork implements FederationNetwork, AutoCloseable {
 
     @Override
     public CompletionStage<List<Target>> targets(String domain) {
-        Site site = sites.get(domain.replaceFirst("^conference\\.", ""));
+        Site site = sites.get(domain.replaceFirst("^(conference|pubsub)\\.", ""));
         return CompletableFuture.completedFuture(
                 site == null
                         ? List.of(new Target(domain, 5269, false))

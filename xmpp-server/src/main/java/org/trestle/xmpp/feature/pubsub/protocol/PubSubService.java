@@ -43,6 +43,11 @@ public final class PubSubService implements DomainService {
                 && context.services().domains().test(domain.substring(PREFIX.length()));
     }
 
+    @Override
+    public boolean federates(String domain) {
+        return true;
+    }
+
     /** Returns the service as an item of a local domain, unless its address is used for something else. */
     public List<DiscoInfo.Item> items(String domain) {
         String service = PREFIX + domain;
