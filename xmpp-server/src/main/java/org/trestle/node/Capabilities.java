@@ -49,6 +49,7 @@ import org.trestle.node.pki.PkiCommands;
 import org.trestle.node.pki.PkiFileResolver;
 import org.trestle.node.pki.usage.CertificateUsageCommands;
 import org.trestle.node.ports.PortCheck;
+import org.trestle.node.pubsub.PubSubCommands;
 import org.trestle.node.sessions.SessionCommands;
 import org.trestle.node.sessions.SessionQuery;
 import org.trestle.node.settings.NodeState;
@@ -109,6 +110,7 @@ final class Capabilities {
             StoreCommands store,
             PostgresCommands postgres,
             MigrationServices migration,
+            PubSubCommands pubSub,
             NodeDrain drain,
             SupportCommands.Dependencies support,
             EdgeCapability edges,
@@ -179,6 +181,7 @@ final class Capabilities {
                 dependencies.store(),
                 dependencies.postgres(),
                 new MigrationCommands(dependencies.migration()),
+                dependencies.pubSub(),
                 new DrainCommands(dependencies.drain()),
                 dependencies.edges(),
                 dependencies.uploads(),
@@ -241,6 +244,7 @@ final class Capabilities {
         all.addAll(StoreCommands.definitions());
         all.addAll(PostgresCommands.definitions());
         all.addAll(MigrationCommands.definitions());
+        all.addAll(PubSubCommands.definitions());
         all.addAll(DrainCommands.definitions());
         all.addAll(EdgeCommands.definitions());
         all.addAll(UploadCommands.definitions());

@@ -32,6 +32,7 @@ import org.trestle.node.pki.PkiFileResolver;
 import org.trestle.node.pki.usage.CertificateUsageCommands;
 import org.trestle.node.pki.usage.LocalCertificateUses;
 import org.trestle.node.ports.PublicNames;
+import org.trestle.node.pubsub.PubSubCommands;
 import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
@@ -63,6 +64,7 @@ import org.trestle.node.web.v1.ApiV1Route;
 import org.trestle.store.postgres.PostgresAdministration;
 import org.trestle.store.postgres.PostgresSettings;
 import org.trestle.xmpp.feature.calls.live.CallAdmission;
+import org.trestle.xmpp.feature.pubsub.StoredPubSubAdministration;
 import org.trestle.xmpp.policy.DrainingNodes;
 
 /** Builds a node's commands and the remote interfaces that serve them: HTTPS and SSH. */
@@ -172,6 +174,9 @@ final class NodeAdministration {
                 new StoreCommands(cluster, runtime.store),
                 new PostgresCommands(cluster, new PostgresAdministration(runtime.store, cluster)),
                 new MigrationServices(cluster, access.accounts, settings, runtime.store, timers, runtime.random),
+                new PubSubCommands(
+                        cluster,
+                        new StoredPubSubAdministration(cluster, runtime.store, timers, services.queryExecutor)),
                 new NodeDrain(new NodeDrain.Dependencies(
                         cluster,
                         services.xmpp,

@@ -72,6 +72,7 @@ import org.trestle.node.pki.IdentityLoader;
 import org.trestle.node.pki.PkiDirectory;
 import org.trestle.node.pki.PkiFileResolver;
 import org.trestle.node.pki.usage.FakeCertificateUses;
+import org.trestle.node.pubsub.PubSubCommands;
 import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.sessions.DirectorySessionLister;
 import org.trestle.node.sessions.FakeNodeRpc;
@@ -376,6 +377,7 @@ final class FakeNode extends FakeMembership implements XmppControl {
                 FakeStore.commands(cluster(), clusterOf(second)),
                 new PostgresCommands(cluster(), new FakePostgresControl()),
                 new MigrationServices(cluster(), accounts(), settings(), FakeStore.empty(), new FrozenTimers(), random),
+                new PubSubCommands(cluster(), new FakePubSub()),
                 new NodeDrain(new NodeDrain.Dependencies(cluster(), this, turn, 5223, 0, new FrozenTimers())),
                 support,
                 FakeEdges.capability(

@@ -2,6 +2,7 @@ package org.trestle.xmpp.server;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertTrue;
 import static org.trestle.xmpp.server.PubSubClient.form;
 import static org.trestle.xmpp.server.PubSubClient.itemsOf;
 import static org.trestle.xmpp.server.PubSubClient.owner;
@@ -14,6 +15,8 @@ import java.util.List;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
+import org.trestle.xmpp.feature.pubsub.PubSubAdministration;
+import org.trestle.xmpp.feature.pubsub.StoredPubSubAdministration;
 import org.trestle.xmpp.feature.pubsub.model.PubSubLimits;
 import org.trestle.xmpp.jid.Jid;
 
@@ -138,6 +141,29 @@ final class PubSubServiceTest extends PubSubFixture {
 
         assertFalse(alice.get(SERVICE, owner("<affiliations node='news'/>")).contains("bob"));
         assertFalse(alice.get(SERVICE, owner("<subscriptions node='news'/>")).contains("bob"));
+        assertEquals("item-not-found", alice.refused(GET, BOB, itemsOf("n")));
+        assertEquals("service-unavailable", alice.refused(GET, BOB, "<vCard xmlns='vcard-temp'/>"));
         alice.set(SERVICE, pubsub("<create node='blog'/>"));
+    }
+
+    @Test
+    void anOperatorListsAndDeletesNodes() throws Exception {
+        PubSubAdministration operator =
+                new StoredPubSubAdministration(cluster.node(1), cluster.node(1).store, cluster.timers, cluster.loop());
+        alice.set(SERVICE, pubsub("<create node='empty'/>"));
+        bob.set(SERVICE, publication("news", "1", VALUE, "access_model", "whitelist"));
+        bob.set(publication("personal", "1", VALUE));
+        assertEquals(
+                List.of("news bob@trestle.test 1", "empty alice@trestle.test 0"),
+                await(operator.nodes(Jid.of(SERVICE))).stream()
+                        .map(node -> node.name() + " " + node.creator() + " " + node.items())
+                        .toList());
+        assertEquals(1, await(operator.nodes(BOB)).size());
+
+        assertTrue(await(operator.delete(Jid.of(SERVICE), "news", true)).isPresent());
+        assertEquals(List.of("1"), bob.ids(SERVICE, "news"));
+        assertTrue(await(operator.delete(Jid.of(SERVICE), "news", false)).isPresent());
+        assertEquals("item-not-found", bob.refused(GET, SERVICE, itemsOf("news")));
+        assertTrue(await(operator.delete(BOB, "news", false)).isEmpty());
     }
 }

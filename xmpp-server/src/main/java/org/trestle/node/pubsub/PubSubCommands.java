@@ -1,0 +1,100 @@
+package org.trestle.node.pubsub;
+
+import java.util.List;
+import org.trestle.auth.ErrorCategory;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.node.console.Await;
+import org.trestle.node.console.Capability;
+import org.trestle.node.console.CommandDefinition;
+import org.trestle.node.console.Confirmation;
+import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.Fields;
+import org.trestle.node.console.ReadBarrier;
+import org.trestle.node.console.Request;
+import org.trestle.node.console.Schema;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.xmpp.feature.pubsub.PubSubAdministration;
+import org.trestle.xmpp.feature.pubsub.PubSubAdministration.NodeSummary;
+import org.trestle.xmpp.jid.Jid;
+
+/** The {@code xmpp pubsub} commands. */
+public final class PubSubCommands implements Capability {
+    private static final String FORCE = "--force";
+
+    private static final Fields<NodeSummary> NODE = Fields.<NodeSummary>of()
+            .with("Node", "node", Schema.TEXT, NodeSummary::name)
+            .with("Created by", "creator", Schema.TEXT, node -> node.creator().toString())
+            .with("Access model", "accessModel", Schema.TEXT, NodeSummary::accessModel)
+            .with("Items", "items", Schema.NUMBER, node -> (long) node.items())
+            .with("Bytes", "bytes", Schema.NUMBER, NodeSummary::bytes)
+            .with("Subscriptions", "subscriptions", Schema.NUMBER, node -> (long) node.subscriptions());
+
+    private final Cluster cluster;
+    private final PubSubAdministration administration;
+
+    public PubSubCommands(Cluster cluster, PubSubAdministration administration) {
+        this.cluster = cluster;
+        this.administration = administration;
+    }
+
+    @Override
+    public String name() {
+        return "pubsub";
+    }
+
+    @Override
+    public List<ConsoleCommand<?>> commands() {
+        return CommandDefinition.bind(definitions(), this);
+    }
+
+    public static List<CommandDefinition<PubSubCommands, ?>> definitions() {
+        return List.of(
+                CommandDefinition.readOnly(
+                        "xmpp pubsub list",
+                        "<jid>",
+                        "lists the PEP nodes of an account, or the nodes of a service such as pubsub.example.com, largest first",
+                        Fields.blocks("nodes", NODE, "There are no nodes at this address."),
+                        PubSubCommands::list),
+                CommandDefinition.change(
+                        "xmpp pubsub del",
+                        "<jid> <node> [--force]",
+                        "deletes a publish-subscribe node with its items; without --force it only shows what would be deleted",
+                        Confirmation.FIELDS,
+                        PubSubCommands::delete));
+    }
+
+    private static Jid service(Request request) throws ConsoleException {
+        Jid service = Jid.parse(request.argument(0));
+        if (service == null || service.resource() != null) {
+            throw new ConsoleException(
+                    "\"" + request.argument(0)
+                            + "\" is not the address of an account or service, such as alice@example.com or pubsub.example.com");
+        }
+        return service;
+    }
+
+    private List<NodeSummary> list(Request request) throws ConsoleException {
+        Jid service = service(request);
+        ReadBarrier.await(cluster, request);
+        return Await.done(administration.nodes(service), Await.CHANGE_TIMEOUT);
+    }
+
+    private Confirmation delete(Request request) throws ConsoleException {
+        Jid service = service(request);
+        ReadBarrier.await(cluster, request);
+        NodeSummary node = Await.done(
+                        administration.delete(service, request.argument(1), !request.has(FORCE)), Await.CHANGE_TIMEOUT)
+                .orElseThrow(() -> new ConsoleException(
+                        ErrorCategory.MISSING,
+                        service + " has no such node; \"xmpp pubsub list " + service + "\" lists its nodes"));
+        String subject = "the node " + node.name() + " of " + service + " with " + node.items()
+                + (node.items() == 1 ? " item" : " items");
+        if (!request.has(FORCE)) {
+            throw new ConsoleException(
+                    ErrorCategory.CONFLICT,
+                    "this would permanently delete " + subject
+                            + ". Nothing was changed; repeat the command with --force");
+        }
+        return Confirmation.of("deleted " + subject);
+    }
+}

@@ -1,0 +1,19 @@
+package org.trestle.xmpp.feature.pubsub;
+
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletionStage;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+
+/** Lists and deletes nodes on behalf of an operator, regardless of their access rules. Thread-safe. */
+public interface PubSubAdministration {
+    /** The size and audience of a node. {@code creator} is the account to whose quota the node counts. */
+    record NodeSummary(String name, BareJid creator, String accessModel, int items, long bytes, int subscriptions) {}
+
+    /** Returns the nodes of an account (PEP) or of a service domain, largest first. */
+    CompletionStage<List<NodeSummary>> nodes(Jid service);
+
+    /** Describes a node and, unless {@code dryRun} is set, deletes it without notifications. The result is empty if it does not exist. */
+    CompletionStage<Optional<NodeSummary>> delete(Jid service, String name, boolean dryRun);
+}
