@@ -67,9 +67,36 @@ function stropheJs(service, user, password) {
   };
 }
 
+const loggedErrors = [];
+console.error = (...parts) => loggedErrors.push(parts.join(" "));
+
+/** Rejects with the page's logged errors and the result of `describe` if the promise does not settle within a minute. */
+function inTime(promise, describe = () => null) {
+  const failure = () => new Error(`timed out: ${JSON.stringify({ state: describe(), loggedErrors })}`);
+  return Promise.race([promise, new Promise((_, reject) => setTimeout(() => reject(failure()), 60_000))]);
+}
+
+/** Resolves with the first true value of `find`, which is called at once and whenever the Converse model or collection changes. */
+function whenFound(model, find, describe) {
+  const found = new Promise((resolve) => {
+    const check = () => find() && resolve(find());
+    model.on("all", check);
+    check();
+  });
+  return inTime(found, describe);
+}
+
+function findMessage(chat, matches) {
+  const describe = () => chat.messages.map((message) => message.pick("body", "plaintext", "message", "error_text", "upload"));
+  return whenFound(chat.messages, () => chat.messages.find(matches), describe);
+}
+
 /** Runs the complete Converse.js user interface. */
 async function converseJs(service, user, password) {
-  const { default: converse } = await import("./node_modules/converse.js/dist/converse.min.js");
+  const src = "./node_modules/converse.js/dist/converse.min.js";
+  // Converse looks for its script element to find the WebAssembly module that OMEMO needs.
+  document.head.append(Object.assign(document.createElement("script"), { type: "module", src }));
+  const { default: converse } = await import(src);
   let api;
   return {
     logIn: () =>
@@ -100,6 +127,23 @@ async function converseJs(service, user, password) {
       const chat = await api.chats.open(to);
       await chat.sendMessage({ body });
     },
+    awaitEncryption: () => inTime(api.waitUntil("OMEMOInitialized")),
+    async sendEncrypted(to, body) {
+      const chat = await api.chats.open(to);
+      await whenFound(chat, () => chat.get("omemo_supported"));
+      chat.save({ omemo_active: true });
+      await chat.sendMessage({ body });
+    },
+    async upload(to, file) {
+      const chat = await api.chats.open(to);
+      await inTime(chat.sendFiles([file]));
+      return (await findMessage(chat, (message) => message.get("oob_url"))).get("oob_url");
+    },
+    async awaitInChat(contact, text) {
+      const chat = await api.chats.open(contact);
+      const found = await findMessage(chat, (message) => (message.get("plaintext") ?? message.get("body")) === text);
+      return `${found.get("is_archived") ? "archived" : "live"} ${found.get("is_encrypted") ? "encrypted" : "plain"}`;
+    },
     logOut: () => api.user.logout(),
   };
 }
@@ -123,6 +167,12 @@ globalThis.testClient = {
       listeners.add(check);
       check();
     }),
+  // Only Converse supports the next four functions.
+  awaitEncryption: () => client.awaitEncryption().then(() => "ready"),
+  sendEncrypted: (to, body) => client.sendEncrypted(to, body).then(() => "sent"),
+  upload: (to, name, content) => client.upload(to, new File([content], name, { type: "text/plain" })),
+  awaitInChat: (contact, text) => client.awaitInChat(contact, text),
+  download: (link) => fetch(link).then((response) => response.text()),
   async logOut() {
     await client.logOut();
     sessionStorage.clear();

@@ -17,6 +17,7 @@ final class LocalPages implements AutoCloseable {
             "html", "text/html; charset=utf-8",
             "js", "text/javascript; charset=utf-8",
             "mjs", "text/javascript; charset=utf-8",
+            "wasm", "application/wasm",
             "json", "application/json",
             "css", "text/css; charset=utf-8");
 

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jivesoftware.smack.SmackException.NotConnectedException;
@@ -140,14 +141,7 @@ final class OtherClientsIT {
     @Test
     @Timeout(240)
     void inPython() throws Exception {
-        assumeTrue(
-                Files.isExecutable(Path.of(PYTHON))
-                        && new ProcessBuilder(PYTHON, "-c", "import slixmpp")
-                                        .redirectErrorStream(true)
-                                        .start()
-                                        .waitFor()
-                                == 0,
-                "skipped: slixmpp is not installed (Debian: python3-slixmpp)");
+        needPythonModule("slixmpp");
         try (TestClient bob = TestClient.login(cluster.node(2), "bob", "bob's password", "desk")) {
             answer(bob);
             NodeProcess node = cluster.node(1);
@@ -164,6 +158,42 @@ final class OtherClientsIT {
             assertEquals(List.of("login", "roster", "message", "end"), steps(output), output.toString());
             assertTrue(output.contains("OK message you said: from Python"), output.toString());
         }
+    }
+
+    private static void needPythonModule(String module) throws Exception {
+        assumeTrue(
+                Files.isExecutable(Path.of(PYTHON))
+                        && new ProcessBuilder(PYTHON, "-c", "import " + module)
+                                        .redirectErrorStream(true)
+                                        .start()
+                                        .waitFor()
+                                == 0,
+                "skipped: " + module + " is not installed (Debian: python3-" + module + ")");
+    }
+
+    /** Two slixmpp clients on different nodes use PEP, vCards, bookmarks, archives and HTTP upload. */
+    @Test
+    @Timeout(240)
+    void storedDataInPython() throws Exception {
+        needPythonModule("slixmpp");
+        needPythonModule("aiohttp");
+        List<String> command = new ArrayList<>(
+                List.of(PYTHON, PYTHON_SCRIPTS.resolve("stored_data.py").toString()));
+        for (NodeProcess node : List.of(cluster.node(1), cluster.node(3))) {
+            cluster.addUser("user-of-" + node.name(), "a shared password");
+            command.add("user-of-" + node.name() + "@" + TestCluster.DOMAIN);
+            command.add(node.address() + ":" + node.clientPort());
+            command.add(node.directory().resolve("tls/self.crt").toString());
+        }
+        ProcessBuilder client = new ProcessBuilder(command);
+        // The upload link leads to the first node.
+        client.environment()
+                .put(
+                        "SSL_CERT_FILE",
+                        cluster.node(1).directory().resolve("tls/self.crt").toString());
+        List<String> output = run(client, "a shared password");
+        assertEquals(
+                List.of("pep", "vcard", "avatar", "bookmarks", "archive"), steps(output), String.join("\n", output));
     }
 
     @Test

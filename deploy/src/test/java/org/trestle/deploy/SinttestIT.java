@@ -7,6 +7,10 @@ import java.io.File;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -55,6 +59,10 @@ final class SinttestIT {
     private static final Pattern CLASS = Pattern.compile("class (\\S+) passed (\\d+) failed (\\d+) impossible (\\d+)");
     private static final Pattern FAILED = Pattern.compile("failed ((\\S+)\\.\\S+) .*");
 
+    /** Smack skips a test if the server does not announce a feature. No test of archives, PEP or file transfer may be skipped. */
+    private static final Pattern STORAGE_TEST_NOT_RUN = Pattern.compile(
+            "impossible (Mam|PubSub|Mood|UserTune|Geolocation|HttpFileUpload|FileTransfer|Omemo|MessageEncryption|ReadOnlyDevice|SessionRenegotiation).*");
+
     private TestCluster cluster;
 
     @BeforeAll
@@ -90,6 +98,9 @@ final class SinttestIT {
         }
         List<String> results = run(all ? "" : wanted);
         TreeSet<String> passed = passed(results);
+        Set<String> notRun = results.stream()
+                .filter(line -> STORAGE_TEST_NOT_RUN.matcher(line).matches())
+                .collect(Collectors.toSet());
         for (int tried = 1; tried < TRIES && !passed.containsAll(listed); tried++) {
             TreeSet<String> again = new TreeSet<>(listed);
             again.removeAll(passed);
@@ -106,6 +117,24 @@ final class SinttestIT {
         passed.retainAll(listed);
         String last = String.join("\n", results);
         assertEquals(listed, passed, () -> last);
+        assertEquals(Set.of(), notRun, "the server lacks something that these tests need");
+        if (listed.contains("FileTransferIntegrationTest")) {
+            assertTrue(bytesRelayedByTheProxy() > 0, "the file was not transferred through the SOCKS5 proxy");
+        }
+    }
+
+    private double bytesRelayedByTheProxy() throws Exception {
+        double bytes = 0;
+        for (NodeProcess node : cluster.nodes()) {
+            URI metrics = URI.create("http://" + node.address() + ":" + node.sharedPort() + "/metrics");
+            bytes += HttpClient.newHttpClient()
+                    .send(HttpRequest.newBuilder(metrics).build(), HttpResponse.BodyHandlers.ofLines())
+                    .body()
+                    .filter(line -> line.startsWith("socks_relayed"))
+                    .mapToDouble(line -> Double.parseDouble(line.substring(line.lastIndexOf(' ') + 1)))
+                    .sum();
+        }
+        return bytes;
     }
 
     /** Prints the results, and returns the classes with at least one passed test and no failure. */

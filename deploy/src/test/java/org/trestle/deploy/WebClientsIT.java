@@ -14,6 +14,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -50,7 +51,7 @@ final class WebClientsIT {
         browser = Browser.startOrSkip(node.directory());
         node.awaitConsole();
         node.command("xmpp", "domain", TestCluster.DOMAIN);
-        for (String user : new String[] {"alice", "bob"}) {
+        for (String user : new String[] {"alice", "bob", "carol", "dave"}) {
             node.commandWithInput(
                     PASSWORD + "\n", "xmpp", "user", "add", user + "@" + TestCluster.DOMAIN, "--password-file", "-");
         }
@@ -130,6 +131,47 @@ final class WebClientsIT {
             assertEquals("received", callPage("awaitMessage", "while you were away"));
             assertEquals("sent", callPage("send", bob.jid(), "I am back"));
             bob.awaitBody("I am back");
+            assertEquals("logged out", callPage("logOut"));
+        }
+    }
+
+    /** Each origin has its own storage, so Converse is a different device on each. */
+    private static void logInWithConverse(LocalPages device, String user) throws IOException {
+        browser.open(device.address("clients.html"));
+        String service = "wss://" + node.address() + ":" + node.sharedPort() + "/xmpp-websocket";
+        assertTrue(callPage("logIn", "converse.js", service, user, PASSWORD).startsWith("new "));
+        assertEquals("ready", callPage("awaitEncryption"));
+    }
+
+    @Test
+    void converseUploadsEncryptsAndShowsTheHistoryOnASecondDevice() throws Exception {
+        String carol = "carol@" + TestCluster.DOMAIN;
+        String dave = "dave@" + TestCluster.DOMAIN;
+        try (LocalPages davesLaptop = new LocalPages(SCRIPTS);
+                LocalPages carolsLaptop = new LocalPages(SCRIPTS);
+                LocalPages carolsPhone = new LocalPages(SCRIPTS);
+                TestClient withoutKeys = TestClient.login(node, "dave", PASSWORD, "desk")) {
+            logInWithConverse(davesLaptop, "dave");
+            assertEquals("logged out", callPage("logOut"));
+
+            logInWithConverse(carolsLaptop, "carol");
+            assertEquals("sent", callPage("send", dave, "for the history"));
+            String link = callPage("upload", dave, "Grüße.txt", "the content of the file");
+            assertTrue(link.startsWith("https://"), link);
+            withoutKeys.awaitBody(link);
+            assertEquals("sent", callPage("sendEncrypted", dave, "a secret"));
+            withoutKeys.awaitBody("This is an OMEMO encrypted message which your client doesn’t seem to support."
+                    + " Find more information on https://conversations.im/omemo");
+            assertEquals("logged out", callPage("logOut"));
+
+            logInWithConverse(carolsPhone, "carol");
+            assertEquals("archived plain", callPage("awaitInChat", dave, "for the history"));
+            assertEquals("archived plain", callPage("awaitInChat", dave, link));
+            assertEquals("the content of the file", callPage("download", link));
+            assertEquals("logged out", callPage("logOut"));
+
+            logInWithConverse(davesLaptop, "dave");
+            assertEquals("archived encrypted", callPage("awaitInChat", carol, "a secret"));
             assertEquals("logged out", callPage("logOut"));
         }
     }
