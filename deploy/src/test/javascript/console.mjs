@@ -8,7 +8,7 @@ import { logIn, PHONE } from "./console-user.mjs";
 
 const [address, pictures] = process.argv.slice(2);
 const MARKUP = "<img src=x onerror=alert(1)>";
-const PATHS = ["users", "users/import", "sessions", "spaces", "rooms", "bridges", "relays", "certificates", "log"];
+const PATHS = ["users", "users/import", "sessions", "spaces", "rooms", "bridges", "relays", "federation", "certificates", "log"];
 const setup = { browser: await launch(), address, pictures, problems: [] };
 const { page, dialog, button, text, row, open, finish, picture } = await logIn(setup, "admin");
 
@@ -144,6 +144,21 @@ async function rooms() {
   await dialog.getByLabel("to confirm").fill("sales");
   await finish("Delete");
   await button("Clear the search").waitFor();
+}
+
+/** The route of the partner leads to a closed port of the node's own host, so that its link is down. */
+async function federation() {
+  await open("Federation");
+  await page.getByText("xmpp federation mode allow-list").waitFor();
+  console.log("CHECK a link is down");
+  await setup.checked();
+  await page.reload();
+  await row("partner.test").getByText("down", { exact: true }).waitFor();
+  await picture("federation");
+  await button("Test: partner.test").click();
+  await dialog.getByText("cannot connect to").waitFor();
+  await picture("federation-test");
+  await finish("Close");
 }
 
 async function bridges() {
@@ -379,7 +394,7 @@ async function languagesOnAPhone() {
   }
 }
 
-for (const step of [importUsers, searchUsers, addUserByKeyboard, changeUser, sessions, rooms, bridges, relays, spaces, log, lostConnection,
+for (const step of [importUsers, searchUsers, addUserByKeyboard, changeUser, sessions, rooms, bridges, federation, relays, spaces, log, lostConnection,
   certificates, liveCall, readOnlyAccount, languagesOnAPhone, charts, edgesAndAcme]) {
   try {
     const start = Date.now();

@@ -53,6 +53,11 @@ public interface RemoteDomains {
                         + Objects.requireNonNull(stanza.to()).domain());
     }
 
+    /** Returns whether a domain belongs to another server, as opposed to an account, a component or a service of this one. */
+    default boolean isRemote(String domain) {
+        return false;
+    }
+
     /** Queues a stanza for another server. Returns the error to bounce it with, or null if it was accepted. */
     @Nullable
     StanzaError send(Stanza stanza, @Nullable StanzaSource source, StanzaOrigin origin);

@@ -91,6 +91,51 @@ final class FederationTest {
         }
     }
 
+    private void createAccount(String name) throws Exception {
+        await(a.cluster.node(0).accounts.add(name + "@a.test", "secret"));
+    }
+
+    /** Lets the remote user subscribe to the local one, who then logs out. */
+    private void approve(String local, Wire remote, String remoteName) throws Exception {
+        try (Wire user = a.available(0, local)) {
+            remote.send("<presence to='" + local + "@a.test' type='subscribe'/>");
+            user.until("type=.subscribe['\"]");
+            user.send("<presence to='" + remoteName + "@b.test' type='subscribed'/>");
+            remote.until("<presence from=." + local + "@a.test/r.");
+        }
+        remote.until("type=.unavailable");
+    }
+
+    @Test
+    void onlyApprovedContactsMayFillTheOfflineStorageOfAnAccount() throws Exception {
+        createAccount("ivy");
+        try (Wire friend = b.available(0, "friend");
+                Wire stranger = b.client(0, "stranger")) {
+            approve("ivy", friend, "friend");
+            String messages = IntStream.range(0, 30)
+                    .mapToObj(i -> "<message to='ivy@a.test' id='m" + i + "'><body>" + i + "</body><no-permanent-store xmlns='urn:xmpp:hints'/></message>")
+                    .collect(Collectors.joining());
+            stranger.send(messages).until("id=.m20. type=.error");
+            friend.send(messages + "<iq type='get' id='p' to='a.test'><ping xmlns='urn:xmpp:ping'/></iq>");
+            assertFalse(friend.until("^.*id=.p. type=.result").group().contains("error"));
+        }
+        try (Wire ivy = a.client(1, "ivy")) {
+            ivy.send("<presence/>").until("from=.friend@b.test/r.[^>]*><body>29<");
+        }
+    }
+
+    @Test
+    void deletingAnAccountCancelsTheSubscriptionsOfRemoteContacts() throws Exception {
+        createAccount("jack");
+        a.cluster.node(0).leads = true;
+        try (Wire contact = b.available(0, "contact")) {
+            contact.send("<iq type='get' id='r'><query xmlns='jabber:iq:roster'/></iq>").until("id=.r.");
+            approve("jack", contact, "contact");
+            await(a.cluster.node(0).accounts.delete("jack@a.test"));
+            contact.until("from=.jack@a.test.[^>]*type=.unsubscribed");
+        }
+    }
+
     @Test
     void aRemoteUserJoinsARoomAndLeavesItWithTheSession() throws Exception {
         String room = "team@conference.a.test";

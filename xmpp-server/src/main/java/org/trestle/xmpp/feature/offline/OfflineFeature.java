@@ -118,7 +118,7 @@ public final class OfflineFeature implements Feature {
                         message,
                         context.services().timers().now(),
                         dated,
-                        isRestricted(context.services(), message),
+                        isRestricted(context, message),
                         archived),
                 sender);
         if (kept == null) {
@@ -151,10 +151,16 @@ public final class OfflineFeature implements Feature {
     /**
      * Returns whether the sender is an anonymous user or a guest. Every room occupant counts as one, because the
      * occupant's address does not show the kind of account. A room's own address does not, because the room marks the
-     * messages that it sends on behalf of such users as not to be stored.
+     * messages that it sends on behalf of such users as not to be stored. A user of another server counts as one too, unless the recipient has approved
+     * that user's subscription.
      */
-    static boolean isRestricted(FeatureServices services, Message message) {
+    static boolean isRestricted(FeatureContext context, Message message) {
+        FeatureServices services = context.services();
         Jid from = message.from();
+        Jid to = message.to();
+        if (from != null && to != null && services.endpoints().remoteDomains().isRemote(from.domain())) {
+            return !(to.bare() instanceof BareJid account && context.presence().get().isSubscriber(account, from));
+        }
         return from != null
                 && (from instanceof FullJid || services.domains().test(from.domain()))
                 && services.priorities().of(from) == Priority.ANONYMOUS;

@@ -7,6 +7,8 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.time.Timers;
+import org.trestle.xmpp.endpoint.Endpoints;
+import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
@@ -14,7 +16,7 @@ import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.stanza.Presence;
 
 /**
- * Cancels the subscriptions between a deleted account and its local contacts. The account's own roster is deleted in
+ * Cancels the subscriptions between a deleted account and its contacts. The account's own roster is deleted in
  * the same command as the account. The leader then updates the contacts' rosters immediately, and the other nodes do so
  * shortly afterwards in case the leader has failed. Each update is conditional, so repeating it has no effect.
  */
@@ -26,8 +28,12 @@ final class DeletedRosterHandler {
     private final Timers timers;
     private final LocalDomains domains;
     private final RosterStore rosters;
+    private final StanzaRouter router;
+    private final Endpoints endpoints;
 
-    DeletedRosterHandler(FeatureServices services, RosterStore rosters) {
+    DeletedRosterHandler(FeatureServices services, StanzaRouter router, RosterStore rosters) {
+        this.router = router;
+        this.endpoints = services.endpoints();
         this.cluster = services.cluster();
         this.timers = services.timers();
         this.domains = services.domains();
@@ -46,11 +52,22 @@ final class DeletedRosterHandler {
         if (last != null) {
             timers.after(Duration.ZERO, () -> {
                 if (cluster.self().equals(cluster.status().leader())) {
+                    notifyOtherServers(account, last.roster());
                     end(account, last.roster());
                 } else {
                     timers.after(FOLLOWER_DELAY, () -> end(account, last.roster()));
                 }
             });
+        }
+    }
+
+    /** Only the leader sends these, because a repetition could cancel the subscriptions of a new account with that name. */
+    private void notifyOtherServers(BareJid account, Roster last) {
+        for (Contact contact : last.contacts()) {
+            if (contact.state() != SubscriptionState.NONE && endpoints.remoteDomains().isRemote(contact.jid().domain())) {
+                router.route(Presence.of(Presence.Type.UNSUBSCRIBE, account, contact.jid()), null);
+                router.route(Presence.of(Presence.Type.UNSUBSCRIBED, account, contact.jid()), null);
+            }
         }
     }
 

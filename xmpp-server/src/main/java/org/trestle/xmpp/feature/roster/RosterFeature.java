@@ -47,7 +47,7 @@ public final class RosterFeature implements Feature {
         RosterNotifier changes = new RosterNotifier(services, context.router(), rosters, meters);
         SubscriptionRules rules = new SubscriptionRules(services, context.router(), rosters, limits, meters, changes);
         context.presence(rules, rules::inbound);
-        DeletedRosterHandler ended = new DeletedRosterHandler(services, rosters);
+        DeletedRosterHandler ended = new DeletedRosterHandler(services, context.router(), rosters);
         context.untilClosed(services.cluster().tables().watch(RosterStore.TABLE, ended::changed));
         context.untilClosed(services.cluster().tables().watch(RosterStore.TABLE, changes::changed));
     }

@@ -60,7 +60,10 @@ final class DomainLink {
     private @Nullable OutboundQueue replica;
     private @Nullable NodeId replicaSource;
     private @Nullable ServerSession reverseStream;
+    /** Whether the owner does not answer or was declared lost. */
     private boolean ownerLost;
+
+    private boolean ownerDeclaredLost;
     private boolean committing;
     private int holds;
     private long ownerLostNanos;
@@ -229,6 +232,7 @@ final class DomainLink {
         }
         owner = next;
         ownerLost = false;
+        ownerDeclaredLost = false;
         if (next != null && next.node().equals(services.cluster.self())) {
             becomeOwner(continuesReplica);
         } else {
@@ -271,6 +275,7 @@ final class DomainLink {
         if (owner == null || sender != null || !owner.node().equals(node)) {
             return;
         }
+        ownerDeclaredLost = true;
         markOwnerLost();
         Owner lost = owner;
         services.cluster
@@ -413,6 +418,9 @@ final class DomainLink {
         fromLog.removeWhile(stanza -> now - stanza.queuedNanos() > timeout);
         if (replica != null && now - replicaNanos > REPLICA_TIMEOUT.toNanos() && !ownerLost) {
             dropReplica();
+        }
+        if (owner != null && !ownerDeclaredLost && up.contains(owner.node())) {
+            ownerLost = false;
         }
         if (sender != null && owner != null) {
             sender.tick(now);

@@ -163,6 +163,11 @@ public final class OutboundLinks implements RemoteDomains {
         return add(pair, creator);
     }
 
+    @Override
+    public boolean isRemote(String domain) {
+        return !federation.connections().isLocalDomain().test(domain);
+    }
+
     private boolean isAllowed(DomainPair pair) {
         return federation.policy().allows(pair.remote())
                 && federation.connections().isFederated().test(pair.local());

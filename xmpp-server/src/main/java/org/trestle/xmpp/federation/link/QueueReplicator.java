@@ -13,6 +13,7 @@ import org.trestle.xmpp.stanza.StanzaCodec;
 /** Applies the owner's changes to an {@link OutboundQueue} and to its replica on the standby. Confined to the event loop. */
 final class QueueReplicator {
     private static final int RECIPIENTS_PER_FRAME = 500;
+    private static final int HEARTBEAT_TICKS = 10;
 
     private final LinkServices services;
     private final String key;
@@ -20,6 +21,8 @@ final class QueueReplicator {
 
     /** The node that has a complete replica, or null. */
     private @Nullable NodeId replica;
+
+    private int ticks;
 
     QueueReplicator(LinkServices services, DomainPair pair, OutboundQueue queue) {
         this.services = services;
@@ -104,10 +107,10 @@ final class QueueReplicator {
 
     /** Repairs the replica or keeps it from expiring. Called about once a second. */
     void tick() {
-        if (hasReplica()) {
-            trim(0);
-        } else {
+        if (!hasReplica()) {
             resynchronize();
+        } else if (++ticks % HEARTBEAT_TICKS == 0) {
+            trim(0);
         }
     }
 }
