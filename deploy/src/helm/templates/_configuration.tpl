@@ -9,7 +9,7 @@ trestle {
   turn.relay-address = ${ADDRESS}
   tls { key = tls.key, certificate = tls.crt }
   {{- with .Values.proxyProtocol }}
-  proxy-protocol { client = {{ toJson . }}, component = {{ toJson . }}, web = {{ toJson . }} }
+  proxy-protocol { client = {{ toJson . }}, component = {{ toJson . }}, server = {{ toJson . }}, web = {{ toJson . }} }
   {{- end }}
 }
 {{- with .Values.configuration }}

@@ -59,6 +59,7 @@ spec:
           ports:
             - {name: client, containerPort: 5222}
             - {name: component, containerPort: 5223}
+            - {name: server, containerPort: 5269}
             - {name: cluster, containerPort: 5290}
             - {name: https, containerPort: 8443}
             - {name: turn, containerPort: 3478, protocol: UDP}

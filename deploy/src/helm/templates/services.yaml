@@ -28,4 +28,5 @@ spec:
   ports:
     - {name: client, port: 5222}
     - {name: component, port: 5223}
+    - {name: server, port: 5269}
     - {name: https, port: 8443}

@@ -150,9 +150,9 @@ async function rooms() {
 async function federation() {
   await open("Federation");
   await page.getByText("xmpp federation mode allow-list").waitFor();
-  console.log("CHECK a link is down");
-  await setup.checked();
-  await page.reload();
+  await request("SEND TO A PARTNER");
+  await open("Rooms");
+  await open("Federation");
   await row("partner.test").getByText("down", { exact: true }).waitFor();
   await picture("federation");
   await button("Test: partner.test").click();

@@ -9,6 +9,7 @@ import java.net.UnixDomainSocketAddress;
 import java.nio.channels.Channels;
 import java.nio.channels.SocketChannel;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
@@ -24,7 +25,7 @@ public final class AdminSocket {
 
     private AdminSocket() {}
 
-    /** Runs a command. Returns null if no node answers. */
+    /** Runs a command. The input answers prompts and stands for every file except one with an absolute path. Returns null if no node answers. */
     public static @Nullable Answer execute(Path directory, String input, String... words) {
         try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
             channel.connect(UnixDomainSocketAddress.of(directory.resolve("admin.sock")));
@@ -52,7 +53,11 @@ public final class AdminSocket {
             byte[] content = in.readNBytes(in.readInt());
             switch (type) {
                 case 'o', 'e' -> text.append(new String(content, StandardCharsets.UTF_8));
-                case 'r', 'a' -> send(out, 'A', input.getBytes(StandardCharsets.UTF_8));
+                case 'r', 'a' -> {
+                    String name = new String(content, StandardCharsets.UTF_8);
+                    boolean isFile = type == 'r' && name.startsWith("/") && Files.isRegularFile(Path.of(name));
+                    send(out, 'A', isFile ? Files.readAllBytes(Path.of(name)) : input.getBytes(StandardCharsets.UTF_8));
+                }
                 case 'x' -> {
                     return new Answer(content[0], text.toString());
                 }

@@ -8,6 +8,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import org.jivesoftware.smack.packet.StanzaBuilder;
 import org.jivesoftware.smack.sasl.SASLErrorException;
 import org.jivesoftware.smackx.muc.MultiUserChatManager;
 import org.junit.jupiter.api.Tag;
@@ -112,7 +113,26 @@ final class ConsolePagesIT {
                 () -> TestClient.login(node, "bob", "bob's new password", "desk")
                         .close(),
                 "EXPECT DEVICE24 IS DISCONNECTED",
-                () -> assertEnded(lastDevice));
+                () -> assertEnded(lastDevice),
+                "SEND TO A PARTNER",
+                () -> sendToPartner(node));
+    }
+
+    /** The route leads to a port on which the node does not listen, so that the link stays down. */
+    private static void sendToPartner(NodeProcess node) throws Exception {
+        node.command("xmpp", "federation", "mode", "allow-list");
+        node.command("xmpp", "federation", "allow", "partner.test", "--route", node.address() + ":1");
+        try (TestClient carol = TestClient.login(node, "carol", "carol's #1 password", "desk")) {
+            carol.connection()
+                    .sendStanza(StanzaBuilder.buildMessage()
+                            .to("erin@partner.test")
+                            .setBody("Hello")
+                            .build());
+            Await.untilTrue(
+                    Await.TIMEOUT,
+                    () -> "the link is down",
+                    () -> node.command("xmpp", "federation", "links").contains("down"));
+        }
     }
 
     private static long users(NodeProcess node) {

@@ -41,7 +41,10 @@ final class FederationCa {
     FederationCa(Path directory) throws Exception {
         this.directory = Files.createDirectories(directory);
         this.key = Certificates.generate(random);
-        write(file(), builder(NAME, key, Duration.ofDays(30)).addExtension(Extension.basicConstraints, true, new BasicConstraints(true)));
+        write(
+                file(),
+                builder(NAME, key, Duration.ofDays(30))
+                        .addExtension(Extension.basicConstraints, true, new BasicConstraints(true)));
     }
 
     /** Returns the file of the CA's own certificate. */
@@ -70,17 +73,26 @@ final class FederationCa {
                 builder(new X500Name("CN=" + name), subject, Duration.ofDays(kind == Kind.EXPIRED ? -1 : 29))
                         .addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(purposes))
                         .addExtension(Extension.subjectAlternativeName, false, new GeneralNames(new GeneralName[] {
-                            new GeneralName(GeneralName.dNSName, name), new GeneralName(GeneralName.dNSName, "conference." + name)
+                            new GeneralName(GeneralName.dNSName, name),
+                            new GeneralName(GeneralName.dNSName, "conference." + name)
                         })));
     }
 
     private X509v3CertificateBuilder builder(X500Name subject, KeyPair pair, Duration remaining) {
         Instant now = Instant.now();
         return new JcaX509v3CertificateBuilder(
-                NAME, new BigInteger(64, random), Date.from(now.minus(Duration.ofDays(10))), Date.from(now.plus(remaining)), subject, pair.getPublic());
+                NAME,
+                new BigInteger(64, random),
+                Date.from(now.minus(Duration.ofDays(10))),
+                Date.from(now.plus(remaining)),
+                subject,
+                pair.getPublic());
     }
 
     private void write(Path file, X509v3CertificateBuilder certificate) throws Exception {
-        Files.write(file, PemText.write(certificate.build(new JcaContentSignerBuilder("SHA256withECDSA").build(key.getPrivate()))));
+        Files.write(
+                file,
+                PemText.write(
+                        certificate.build(new JcaContentSignerBuilder("SHA256withECDSA").build(key.getPrivate()))));
     }
 }

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
+import org.trestle.deploy.Await;
 import org.trestle.deploy.Shell;
-import org.trestle.node.console.Await;
 
 /**
  * One network namespace per host, joined by a bridge to which the test process is attached too. No host has a default route,
@@ -68,7 +68,14 @@ final class FederationHosts implements AutoCloseable {
     List<String> on(String host, List<String> command) {
         // "ip netns exec" creates a private mount namespace, so the mount is invisible to other processes.
         List<String> all = new ArrayList<>(List.of(
-                "ip", "netns", "exec", tag + host, "sh", "-c", "mount --bind \"$0\" /etc/resolv.conf && exec \"$@\"", directory.resolve("resolv.conf").toString()));
+                "ip",
+                "netns",
+                "exec",
+                tag + host,
+                "sh",
+                "-c",
+                "mount --bind \"$0\" /etc/resolv.conf && exec \"$@\"",
+                directory.resolve("resolv.conf").toString()));
         all.addAll(command);
         return all;
     }
@@ -80,18 +87,22 @@ final class FederationHosts implements AutoCloseable {
                 new ProcessBuilder(on(host, command))
                         .directory(directory.toFile())
                         .redirectErrorStream(true)
-                        .redirectOutput(ProcessBuilder.Redirect.appendTo(directory.resolve(host + ".log").toFile()))
+                        .redirectOutput(ProcessBuilder.Redirect.appendTo(
+                                directory.resolve(host + ".log").toFile()))
                         .start());
     }
 
     /** Waits until a host accepts or refuses connections on a port. */
     void awaitPort(String host, int port, boolean open) {
-        Await.untilTrue(Await.TIMEOUT.multipliedBy(2), () -> host + (open ? " listens on " : " has closed ") + port + ":\n" + tail(host), () -> {
-            if (!Objects.requireNonNull(processes.get(host)).isAlive()) {
-                throw new AssertionError(host + " has exited:\n" + tail(host));
-            }
-            return listens(host, port) == open;
-        });
+        Await.untilTrue(
+                Await.TIMEOUT.multipliedBy(2),
+                () -> host + (open ? " listens on " : " has closed ") + port + ":\n" + tail(host),
+                () -> {
+                    if (!Objects.requireNonNull(processes.get(host)).isAlive()) {
+                        throw new AssertionError(host + " has exited:\n" + tail(host));
+                    }
+                    return listens(host, port) == open;
+                });
     }
 
     boolean listens(String host, int port) {

@@ -30,6 +30,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.deploy.AdminSocket;
+import org.trestle.deploy.Await;
 import org.trestle.deploy.RawClient;
 import org.trestle.deploy.Shell;
 
@@ -44,6 +45,7 @@ final class FederationIT {
     private static final String PUBSUB = "<pubsub xmlns='http://jabber.org/protocol/pubsub'>";
 
     private FederationSite site;
+    private @Nullable String lost;
 
     @BeforeAll
     void start() throws Exception {
@@ -53,7 +55,8 @@ final class FederationIT {
             assertFalse(site.hosts.listens(node, 5269), "the port is open although federation is off");
         }
         site.console("xmpp federation mode open");
-        String refused = site.tryConsole("node1", "probe server prosody.example").text();
+        String refused =
+                site.tryConsole("node1", "probe server prosody.example").text();
         assertTrue(refused.contains("which is not public"), refused);
         site.federate();
     }
@@ -97,7 +100,8 @@ final class FederationIT {
         }
         AdminSocket.Answer probe = site.tryConsole("node1", "probe server " + domain);
         assertTrue(probe.exit() == 1 && probe.text().contains("FAILURE: " + cause), probe.text());
-        site.awaitOutput("node1", "xmpp federation links " + domain, "refused " + domain + ": dialback failed: " + cause);
+        site.awaitOutput(
+                "node1", "xmpp federation links " + domain, "refused " + domain + ": dialback failed: " + cause);
     }
 
     @Order(3)
@@ -130,10 +134,12 @@ final class FederationIT {
 
     private static void readPepNode(RawClient owner, RawClient reader) throws IOException {
         String node = "eu.siacs.conversations.axolotl.devicelist";
-        owner.write("<iq type='set' id='publish'>" + PUBSUB + "<publish node='" + node
-                + "'><item id='current'><list xmlns='eu.siacs.conversations.axolotl'><device id='4711'/></list></item></publish></pubsub></iq>");
+        owner.write(
+                "<iq type='set' id='publish'>" + PUBSUB + "<publish node='" + node
+                        + "'><item id='current'><list xmlns='eu.siacs.conversations.axolotl'><device id='4711'/></list></item></publish></pubsub></iq>");
         assertTrue(owner.await(tag("iq", "id", "publish")).contains("result"));
-        reader.write("<iq type='get' id='read' to='" + bare(owner) + "'>" + PUBSUB + "<items node='" + node + "'/></pubsub></iq>");
+        reader.write("<iq type='get' id='read' to='" + bare(owner) + "'>" + PUBSUB + "<items node='" + node
+                + "'/></pubsub></iq>");
         String items = reader.await(tag("iq", "id", "read") + ".*?</iq>");
         assertTrue(items.contains("4711"), items);
     }
@@ -152,8 +158,9 @@ final class FederationIT {
             try (RawClient guest = service.endsWith(DOMAIN) ? dave : alice) {
                 owner.write("<presence to='" + room + "/owner" + JOIN);
                 owner.await("<subject");
-                owner.write("<iq type='set' id='unlock' to='" + room
-                        + "'><query xmlns='http://jabber.org/protocol/muc#owner'><x xmlns='jabber:x:data' type='submit'/></query></iq>");
+                owner.write(
+                        "<iq type='set' id='unlock' to='" + room
+                                + "'><query xmlns='http://jabber.org/protocol/muc#owner'><x xmlns='jabber:x:data' type='submit'/></query></iq>");
                 owner.await(tag("iq", "id", "unlock"));
                 guest.write("<presence to='" + room + "/guest" + JOIN);
                 guest.await("<subject");
@@ -172,14 +179,22 @@ final class FederationIT {
         assertTrue(site.console("dns expected").contains("_xmpp-server._tcp.conference." + DOMAIN));
         String check = site.tryConsole("node1", "dns check").text();
         assertTrue(check.contains("_xmpp-client._tcp") && !check.contains("_xmpp-server._tcp"), check);
-        assertTrue(site.tryConsole("node1", "probe server closed.example").text().contains("does not federate"));
-        assertTrue(site.tryConsole("node1", "probe server missing.example").text().contains("has no address in DNS"));
+        assertTrue(
+                site.tryConsole("node1", "probe server closed.example").text().contains("does not federate"));
+        assertTrue(
+                site.tryConsole("node1", "probe server missing.example").text().contains("has no address in DNS"));
     }
 
     @Order(6)
     @Tag("extended")
     @ParameterizedTest
-    @ValueSource(strings = {"prosody-expired.example", "prosody-misnamed.example", "ejabberd-expired.example", "ejabberd-misnamed.example"})
+    @ValueSource(
+            strings = {
+                "prosody-expired.example",
+                "prosody-misnamed.example",
+                "ejabberd-expired.example",
+                "ejabberd-misnamed.example"
+            })
     void aRuleLetsDialbackAloneAuthenticateADomain(String domain) throws Exception {
         site.console("xmpp federation allow " + domain + " --any-certificate");
         try (RawClient alice = site.localUser("node1", "alice", DOMAIN);
@@ -192,7 +207,8 @@ final class FederationIT {
 
     private void addDomain(String domain, FederationCa.Kind kind) throws Exception {
         site.ca.issue(domain, kind);
-        site.console("xmpp multi_domain add " + domain + " " + site.ca.key(domain) + " " + site.ca.certificate(domain) + " " + site.ca.file());
+        site.console("xmpp multi_domain add " + domain + " " + site.ca.key(domain) + " " + site.ca.certificate(domain)
+                + " " + site.ca.file());
     }
 
     @Order(7)
@@ -215,7 +231,8 @@ final class FederationIT {
     @Test
     void aPeerThatRefusesTheCertificateOfThisServerIsReported() {
         site.console("xmpp multi_domain add " + FederationSite.MISNAMED);
-        AdminSocket.Answer probe = site.tryConsole("node1", "probe server prosody.example --from " + FederationSite.MISNAMED);
+        AdminSocket.Answer probe =
+                site.tryConsole("node1", "probe server prosody.example --from " + FederationSite.MISNAMED);
         assertTrue(probe.exit() == 1 && probe.text().contains("authentication failed"), probe.text());
         String doctor = site.tryConsole("node1", "doctor").text();
         assertTrue(doctor.contains("other servers may refuse " + FederationSite.MISNAMED), doctor);
@@ -228,7 +245,19 @@ final class FederationIT {
         Path config = site.directory.resolve("edge.conf");
         String address = site.hosts.address("edge");
         String init = Shell.run(site.hosts
-                .on("edge", FederationSite.trestle("edge", "init", "--config", config.toString(), "--data", site.directory.resolve("edge").toString(), "--inner", address, "--outer", address))
+                .on(
+                        "edge",
+                        FederationSite.trestle(
+                                "edge",
+                                "init",
+                                "--config",
+                                config.toString(),
+                                "--data",
+                                site.directory.resolve("edge").toString(),
+                                "--inner",
+                                address,
+                                "--outer",
+                                address))
                 .toArray(String[]::new));
         Files.writeString(config, "\ntrestle.edge.server = 5269\n", StandardOpenOption.APPEND);
         site.hosts.start("edge", FederationSite.trestle("edge", "run", "--config", config.toString()));
@@ -247,7 +276,9 @@ final class FederationIT {
             }
             assertTrue(site.console("xmpp federation links ejabberd.example").contains("through edge dmz"));
             assertTrue(site.console("probe server prosody.example").contains("through an edge"));
-            String connections = Shell.run(site.hosts.on("ejabberd", List.of("ss", "-Htn", "sport = :5269 or sport = :5270")).toArray(String[]::new));
+            String connections = Shell.run(site.hosts
+                    .on("ejabberd", List.of("ss", "-Htn", "sport = :5269 or sport = :5270"))
+                    .toArray(String[]::new));
             assertTrue(connections.contains(address + ":"), connections);
         } finally {
             site.console("xmpp federation outbound direct");
@@ -257,7 +288,12 @@ final class FederationIT {
     /** Returns the node that sends to a domain. */
     private String ownerOf(String domain) {
         String links = site.console("xmpp federation links " + domain);
-        return Pattern.compile("(?m)^" + DOMAIN + " <?-> " + domain + " on (\\w+): up").matcher(links).results().findFirst().orElseThrow(() -> new AssertionError(links)).group(1);
+        return Pattern.compile("(?m)^" + DOMAIN + " <?-> " + domain + " on (\\w+): up")
+                .matcher(links)
+                .results()
+                .findFirst()
+                .orElseThrow(() -> new AssertionError(links))
+                .group(1);
     }
 
     /** Ends the owner of the link while a user of another node sends, and returns the number of duplicates. */
@@ -267,12 +303,19 @@ final class FederationIT {
                 exchange(opener, bob);
             }
             String owner = ownerOf(domain);
-            site.consoleNode = NODES.stream().filter(node -> !node.equals(owner)).findFirst().orElseThrow();
+            site.consoleNode = NODES.stream()
+                    .filter(node -> !node.equals(owner))
+                    .findFirst()
+                    .orElseThrow();
             try (RawClient alice = site.localUser(site.consoleNode, "sender", DOMAIN)) {
                 NumberedMessages messages = new NumberedMessages(alice, bob);
                 messages.send(() -> end.accept(owner));
-                System.out.printf("measured: %s after the end of %s: longest gap %d ms, %d duplicates%n", domain, owner, messages.longestGap().toMillis(), messages.duplicates());
-                assertTrue(!FederationSite.TIMED || messages.longestGap().compareTo(Duration.ofSeconds(3)) < 0, "the link was not back within 3 s");
+                System.out.printf(
+                        "measured: %s after the end of %s: longest gap %d ms, %d duplicates%n",
+                        domain, owner, messages.longestGap().toMillis(), messages.duplicates());
+                assertTrue(
+                        !FederationSite.TIMED || messages.longestGap().compareTo(Duration.ofSeconds(3)) < 0,
+                        "the link was not back within 3 s");
                 exchange(bob, alice);
                 return messages.duplicates();
             } finally {
@@ -281,8 +324,6 @@ final class FederationIT {
             }
         }
     }
-
-    private @Nullable String lost;
 
     private void restartLostNode() throws IOException {
         if (lost != null) {
@@ -314,6 +355,7 @@ final class FederationIT {
     void theOccupantsOfAServerThatIsGoneAreRemoved() throws Exception {
         String room = "ghosts@conference." + DOMAIN;
         site.console("xmpp federation limit queue-seconds 2");
+        site.readTimeout = Await.TIMEOUT;
         try (RawClient alice = site.localUser(site.consoleNode, "alice", DOMAIN);
                 RawClient bob = site.remoteUser("bob", "prosody.example")) {
             alice.write("<presence to='" + room + "/alice'/>");

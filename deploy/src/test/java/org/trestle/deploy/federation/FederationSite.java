@@ -7,18 +7,19 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.List;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Assumptions;
 import org.trestle.deploy.AdminSocket;
+import org.trestle.deploy.Await;
 import org.trestle.deploy.DirectTls;
 import org.trestle.deploy.NodeProcess;
 import org.trestle.deploy.Programs;
 import org.trestle.deploy.RawClient;
 import org.trestle.deploy.Shell;
 import org.trestle.deploy.federation.FederationCa.Kind;
-import org.trestle.node.console.Await;
 
 /**
  * A three-node cluster, Prosody, ejabberd and nsd on {@link FederationHosts}. With {@code -Dtrestle.timed=true} the cluster has
@@ -45,6 +46,9 @@ final class FederationSite implements AutoCloseable {
     /** The node on which {@link #console} runs commands. */
     String consoleNode = NODES.get(0);
 
+    /** How long the clients that log in afterwards wait for input. */
+    Duration readTimeout = Duration.ofSeconds(20);
+
     FederationSite() throws Exception {}
 
     /** Starts everything. Federation is still off afterwards. */
@@ -65,7 +69,9 @@ final class FederationSite implements AutoCloseable {
         console("xmpp domain " + DOMAIN);
         console("xmpp cluster initialize");
         for (String node : NODES.subList(1, NODES.size())) {
-            console(node, "xmpp cluster join " + hosts.address(NODES.get(0)) + " " + token(console("xmpp cluster invite")));
+            console(
+                    node,
+                    "xmpp cluster join " + hosts.address(NODES.get(0)) + " " + token(console("xmpp cluster invite")));
         }
         awaitHealthy();
         peers.awaitReady();
@@ -82,18 +88,24 @@ final class FederationSite implements AutoCloseable {
     void federate() throws IOException {
         console("xmpp federation mode open");
         console("xmpp federation networks " + hosts.network());
-        AdminSocket.Answer added = AdminSocket.execute(
-                directory.resolve(consoleNode), Files.readString(ca.file()), "xmpp", "federation", "ca", "add", "test", ca.file().toString());
-        assertTrue(added != null && added.succeeded(), String.valueOf(added));
+        console("xmpp federation ca add test " + ca.file());
     }
 
     static String token(String output) {
-        return TOKEN.matcher(output).results().findFirst().orElseThrow(() -> new AssertionError("there is no token in: " + output)).group();
+        return TOKEN.matcher(output)
+                .results()
+                .findFirst()
+                .orElseThrow(() -> new AssertionError("there is no token in: " + output))
+                .group();
     }
 
     static List<String> trestle(String... arguments) {
         return Stream.concat(
-                        Stream.of("env", "TRESTLE_JAVA_OPTS=" + NodeProcess.JAVA, NodeProcess.DISTRIBUTION.resolve("bin/trestle").toString()), Stream.of(arguments))
+                        Stream.of(
+                                "env",
+                                "TRESTLE_JAVA_OPTS=" + NodeProcess.JAVA,
+                                NodeProcess.DISTRIBUTION.resolve("bin/trestle").toString()),
+                        Stream.of(arguments))
                 .toList();
     }
 
@@ -107,28 +119,43 @@ final class FederationSite implements AutoCloseable {
                   %s
                 }
                 """.formatted(
-                directory.resolve(node), node, hosts.address(node), ca.key(DOMAIN), ca.certificate(DOMAIN),
-                TIMED ? "" : "cluster { election = 1 s, lease = 6 s, submit = 30 s }"));
+                        directory.resolve(node),
+                        node,
+                        hosts.address(node),
+                        ca.key(DOMAIN),
+                        ca.certificate(DOMAIN),
+                        TIMED ? "" : "cluster { election = 1 s, lease = 6 s, submit = 30 s }"));
         hosts.start(node, trestle("run", "--config", config.toString()));
     }
 
     private void startDns() throws IOException {
-        StringBuilder zone = new StringBuilder("$TTL 60\n. SOA dns. admin. 1 60 60 60 1\n. NS dns.\ndns. A " + hosts.address("dns") + "\n");
+        StringBuilder zone = new StringBuilder(
+                "$TTL 60\n. SOA dns. admin. 1 60 60 60 1\n. NS dns.\ndns. A " + hosts.address("dns") + "\n");
         for (String host : List.of("node1", "node2", "node3", "prosody", "ejabberd", "edge")) {
-            zone.append(host).append(".hosts.example. A ").append(hosts.address(host)).append('\n');
+            zone.append(host)
+                    .append(".hosts.example. A ")
+                    .append(hosts.address(host))
+                    .append('\n');
         }
         for (String domain : List.of(DOMAIN, "conference." + DOMAIN, SERVER_AUTH, MISNAMED)) {
             NODES.forEach(node -> zone.append(service("_xmpp-server", domain, 5269, node)));
         }
-        // Only Prosody uses these records, so it connects to the room service with direct TLS.
+        // With these records, the peers can connect to the room service with direct TLS.
         NODES.forEach(node -> zone.append(service("_xmpps-server", "conference." + DOMAIN, 5269, node)));
         zone.append(service("_xmpp-server", BEHIND_EDGE, 5269, "edge"));
         for (String peer : PeerServers.PEERS) {
             for (String domain : PeerServers.domains(peer).keySet()) {
-                zone.append(domain.contains("-direct") ? service("_xmpps-server", domain, PeerServers.DIRECT_TLS_PORT, peer) : service("_xmpp-server", domain, 5269, peer));
+                zone.append(
+                        domain.contains("-direct")
+                                ? service("_xmpps-server", domain, PeerServers.DIRECT_TLS_PORT, peer)
+                                : service("_xmpp-server", domain, 5269, peer));
             }
             // The room services have no SRV record, which tests the fallback to the domain's address.
-            zone.append("conference.").append(peer).append(".example. A ").append(hosts.address(peer)).append('\n');
+            zone.append("conference.")
+                    .append(peer)
+                    .append(".example. A ")
+                    .append(hosts.address(peer))
+                    .append('\n');
         }
         zone.append("_xmpp-server._tcp.closed.example. SRV 0 0 0 .\n");
         Path config = Files.writeString(directory.resolve("nsd.conf"), """
@@ -146,7 +173,8 @@ final class FederationSite implements AutoCloseable {
                 zone:
                   name: "."
                   zonefile: "%s"
-                """.formatted(hosts.address("dns"), directory, Files.writeString(directory.resolve("root.zone"), zone)));
+                """.formatted(
+                        hosts.address("dns"), directory, Files.writeString(directory.resolve("root.zone"), zone)));
         hosts.start("dns", List.of("nsd", "-d", "-c", config.toString()));
         hosts.awaitPort("dns", 53, true);
     }
@@ -157,7 +185,8 @@ final class FederationSite implements AutoCloseable {
 
     /** Runs a console command, whose words are separated by spaces. A prompt is answered with the users' password. */
     AdminSocket.Answer tryConsole(String node, String command) {
-        AdminSocket.Answer answer = AdminSocket.execute(directory.resolve(node), PeerServers.PASSWORD + "\n", command.split(" "));
+        AdminSocket.Answer answer =
+                AdminSocket.execute(directory.resolve(node), PeerServers.PASSWORD + "\n", command.split(" "));
         return answer == null ? new AdminSocket.Answer(-1, node + " does not answer") : answer;
     }
 
@@ -175,7 +204,8 @@ final class FederationSite implements AutoCloseable {
         Pattern pattern = Pattern.compile(regex);
         Await.untilTrue(
                 Await.TIMEOUT.multipliedBy(2),
-                () -> regex + " in the output of " + command + ":\n" + tryConsole(node, command).text() + hosts.tail(node),
+                () -> regex + " in the output of " + command + ":\n"
+                        + tryConsole(node, command).text() + hosts.tail(node),
                 () -> pattern.matcher(tryConsole(node, command).text()).find());
     }
 
@@ -192,7 +222,7 @@ final class FederationSite implements AutoCloseable {
 
     private RawClient login(Socket socket, String host, String user, String domain) throws IOException {
         RawClient client = new RawClient(socket, hosts.testAddress(), new InetSocketAddress(hosts.address(host), 5222));
-        socket.setSoTimeout((int) Await.TIMEOUT.toMillis());
+        socket.setSoTimeout((int) readTimeout.toMillis());
         client.login(domain, user, PeerServers.PASSWORD);
         client.write("<iq type='get' id='roster'><query xmlns='jabber:iq:roster'/></iq><presence/>");
         client.await("<presence");
@@ -207,7 +237,11 @@ final class FederationSite implements AutoCloseable {
     static String tag(String name, String... attributes) {
         StringBuilder pattern = new StringBuilder("<" + name);
         for (int i = 0; i < attributes.length; i += 2) {
-            pattern.append("(?=[^>]* ").append(attributes[i]).append("=['\"]").append(Pattern.quote(attributes[i + 1])).append("['\"])");
+            pattern.append("(?=[^>]* ")
+                    .append(attributes[i])
+                    .append("=['\"]")
+                    .append(Pattern.quote(attributes[i + 1]))
+                    .append("['\"])");
         }
         return pattern + "[^>]*>";
     }

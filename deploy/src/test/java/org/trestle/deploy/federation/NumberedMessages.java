@@ -32,7 +32,8 @@ final class NumberedMessages {
         ScheduledExecutorService clock = Executors.newSingleThreadScheduledExecutor();
         AtomicInteger next = new AtomicInteger();
         try {
-            clock.scheduleWithFixedDelay(() -> write(next.getAndIncrement()), 0, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
+            clock.scheduleWithFixedDelay(
+                    () -> write(next.getAndIncrement()), 0, INTERVAL_MILLIS, TimeUnit.MILLISECONDS);
             receive(fault);
         } finally {
             clock.shutdownNow();

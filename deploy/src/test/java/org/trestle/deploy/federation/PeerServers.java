@@ -76,21 +76,37 @@ final class PeerServers {
                 ssl = { cafile = "%s" }
                 s2s_direct_tls_ssl = { cafile = "%5$s", key = "%s", certificate = "%s" }
                 """.formatted(
-                home, ca.file().getParent(), System.getProperty("trestle.keep") == null ? "info" : "debug", DIRECT_TLS_PORT, ca.file(),
-                ca.key("prosody-direct.example"), ca.certificate("prosody-direct.example")));
+                        home,
+                        ca.file().getParent(),
+                        System.getProperty("trestle.keep") == null ? "info" : "debug",
+                        DIRECT_TLS_PORT,
+                        ca.file(),
+                        ca.key("prosody-direct.example"),
+                        ca.certificate("prosody-direct.example")));
         for (String domain : domains("prosody").keySet()) {
-            Path accounts = Files.createDirectories(home.resolve(domain.replace(".", "%2e").replace("-", "%2d")).resolve("accounts"));
+            Path accounts = Files.createDirectories(
+                    home.resolve(domain.replace(".", "%2e").replace("-", "%2d")).resolve("accounts"));
             for (String user : USERS) {
-                Files.writeString(accounts.resolve(user + ".dat"), "return { [\"password\"] = \"" + PASSWORD + "\" };\n");
+                Files.writeString(
+                        accounts.resolve(user + ".dat"), "return { [\"password\"] = \"" + PASSWORD + "\" };\n");
             }
             config.append("VirtualHost \"").append(domain).append("\"\n").append(prosodyTls(domain));
         }
-        config.append("Component \"conference.prosody.example\" \"muc\"\nmuc_room_locking = false\n").append(prosodyTls("prosody.example"));
-        hosts.start("prosody", List.of("prosody", "-F", "--config", Files.writeString(home.resolve("prosody.cfg.lua"), config).toString()));
+        config.append("Component \"conference.prosody.example\" \"muc\"\nmuc_room_locking = false\n")
+                .append(prosodyTls("prosody.example"));
+        hosts.start(
+                "prosody",
+                List.of(
+                        "prosody",
+                        "-F",
+                        "--config",
+                        Files.writeString(home.resolve("prosody.cfg.lua"), config)
+                                .toString()));
     }
 
     private String prosodyTls(String domain) {
-        return "ssl = { cafile = \"%s\", key = \"%s\", certificate = \"%s\" }%n".formatted(ca.file(), ca.key(domain), ca.certificate(domain));
+        return "ssl = { cafile = \"%s\", key = \"%s\", certificate = \"%s\" }%n"
+                .formatted(ca.file(), ca.key(domain), ca.certificate(domain));
     }
 
     private void startEjabberd() throws IOException {
@@ -121,14 +137,32 @@ final class PeerServers {
                 quoted(domains.stream().flatMap(domain -> Stream.of(ca.key(domain), ca.certificate(domain))), "\""),
                 ca.file(),
                 DIRECT_TLS_PORT));
-        String register = """
+        String register =
+                """
                 [ok = ejabberd_auth:try_register(list_to_binary(User), list_to_binary(Host), <<"%s">>) || User <- [%s], Host <- [%s]],
                 spawn(fun() -> {ok, _} = gen_tcp:listen(%d, []), timer:sleep(infinity) end).
                 """.formatted(PASSWORD, quoted(USERS.stream(), "\""), quoted(domains.stream(), "\""), READY_PORT);
         // ejabberdctl would switch the user and start a port mapper that outlives the test.
-        hosts.start("ejabberd", List.of(
-                "env", "HOME=" + home, "EJABBERD_CONFIG_PATH=" + config, "EJABBERD_LOG_PATH=" + home.resolve("ejabberd.log"),
-                "erl", "-noinput", "+sbwt", "none", "-pa", ejabberdLibraries(), "-mnesia", "dir", "\"" + home.resolve("spool") + "\"", "-s", "ejabberd", "-eval", register));
+        hosts.start(
+                "ejabberd",
+                List.of(
+                        "env",
+                        "HOME=" + home,
+                        "EJABBERD_CONFIG_PATH=" + config,
+                        "EJABBERD_LOG_PATH=" + home.resolve("ejabberd.log"),
+                        "erl",
+                        "-noinput",
+                        "+sbwt",
+                        "none",
+                        "-pa",
+                        ejabberdLibraries(),
+                        "-mnesia",
+                        "dir",
+                        "\"" + home.resolve("spool") + "\"",
+                        "-s",
+                        "ejabberd",
+                        "-eval",
+                        register));
     }
 
     private static String quoted(Stream<?> values, String quote) {
@@ -136,8 +170,11 @@ final class PeerServers {
     }
 
     private static String ejabberdLibraries() throws IOException {
-        try (Stream<Path> paths = Files.find(Path.of("/usr/lib"), 3, (path, attributes) -> path.toString().matches(".*/ejabberd-[0-9.]+/ebin"))) {
-            return paths.findFirst().orElseThrow(() -> new IOException("ejabberd is not installed")).toString();
+        try (Stream<Path> paths = Files.find(
+                Path.of("/usr/lib"), 3, (path, attributes) -> path.toString().matches(".*/ejabberd-[0-9][^/]*/ebin"))) {
+            return paths.findFirst()
+                    .orElseThrow(() -> new IOException("ejabberd is not installed"))
+                    .toString();
         }
     }
 }

@@ -17,17 +17,42 @@ final class DestinationGuardTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {
-        "0.0.0.0", "0.1.2.3", "10.0.0.1", "100.64.0.1", "127.0.0.1", "127.255.255.254", "169.254.1.1", "172.16.0.1", "172.31.255.255",
-        "192.0.0.8", "192.168.1.1", "198.19.0.1", "224.0.0.1", "255.255.255.255", "::", "::1", "::ffff:10.0.0.1", "::10.0.0.1", "fc00::1",
-        "fd12::1", "fe80::1", "fec0::1", "ff02::1", "64:ff9b::10.0.0.1", "64:ff9b:1::1", "2002:a00:1::1", "2001::1"
-    })
+    @ValueSource(
+            strings = {
+                "0.0.0.0",
+                "0.1.2.3",
+                "10.0.0.1",
+                "100.64.0.1",
+                "127.0.0.1",
+                "127.255.255.254",
+                "169.254.1.1",
+                "172.16.0.1",
+                "172.31.255.255",
+                "192.0.0.8",
+                "192.168.1.1",
+                "198.19.0.1",
+                "224.0.0.1",
+                "255.255.255.255",
+                "::",
+                "::1",
+                "::ffff:10.0.0.1",
+                "::10.0.0.1",
+                "fc00::1",
+                "fd12::1",
+                "fe80::1",
+                "fec0::1",
+                "ff02::1",
+                "64:ff9b::a00:1",
+                "64:ff9b:1::1",
+                "2002:a00:1::1",
+                "2001::1"
+            })
     void refusesAnAddressThatIsNotPublic(String text) {
         assertFalse(DestinationGuard.permits(address(text), List.of()));
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"192.0.2.1", "203.0.113.9", "::ffff:192.0.2.1", "2001:db8::1", "64:ff9b::192.0.2.1"})
+    @ValueSource(strings = {"192.0.2.1", "203.0.113.9", "::ffff:192.0.2.1", "2001:db8::1", "64:ff9b::c000:201"})
     void permitsOtherAddresses(String text) {
         assertTrue(DestinationGuard.permits(address(text), List.of()));
     }

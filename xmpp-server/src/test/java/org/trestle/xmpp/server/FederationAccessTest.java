@@ -72,9 +72,11 @@ final class FederationAccessTest {
             assertEquals(Set.of("b.test"), a.status(0).refusals().keySet());
 
             await(a.settings.setRule(DomainRule.of("b.test", true)));
-            await(b.settings.setRule(DomainRule.of("a.test", true))); // A change of its settings makes b.test retry at once.
+            await(b.settings.setRule(
+                    DomainRule.of("a.test", true))); // A change of its settings makes b.test retry at once.
             exchange(bob);
-            alice.send("<iq type='get' id='p' to='conference.b.test'><ping xmlns='urn:xmpp:ping'/></iq>").until("id=.p. type=.result");
+            alice.send("<iq type='get' id='p' to='conference.b.test'><ping xmlns='urn:xmpp:ping'/></iq>")
+                    .until("id=.p. type=.result");
         }
     }
 
@@ -93,16 +95,26 @@ final class FederationAccessTest {
     @ValueSource(booleans = {false, true})
     void aCertificateWithoutClientAuthAuthenticatesBySaslExternal(boolean directTls) throws Exception {
         network.directTls = directTls;
-        try (Wire bob = network.site("b.test", 1, certificateFor("b.test").onlyFor(KeyPurposeId.id_kp_serverAuth)).client(0, "bob")) {
+        try (Wire bob = network.site("b.test", 1, certificateFor("b.test").onlyFor(KeyPurposeId.id_kp_serverAuth))
+                .client(0, "bob")) {
             exchange(bob);
-            assertEquals(List.of("EXTERNAL", "EXTERNAL"), a.status(0).streams().stream().map(FederationStatus.StreamStatus::mechanism).toList());
+            assertEquals(
+                    List.of("EXTERNAL", "EXTERNAL"),
+                    a.status(0).streams().stream()
+                            .map(FederationStatus.StreamStatus::mechanism)
+                            .toList());
         }
     }
 
     @ParameterizedTest
     @ValueSource(strings = {"expired", "misnamed"})
     void anInvalidCertificateNeedsARuleAndThenDialback(String flaw) throws Exception {
-        Site b = network.site("b.test", 1, flaw.equals("expired") ? certificateFor("b.test").valid(Duration.ofDays(9), Duration.ofDays(-1)) : certificateFor("c.test"));
+        Site b = network.site(
+                "b.test",
+                1,
+                flaw.equals("expired")
+                        ? certificateFor("b.test").valid(Duration.ofDays(9), Duration.ofDays(-1))
+                        : certificateFor("c.test"));
         try (Wire bob = b.client(0, "bob")) {
             expectRefusal(bob);
 
@@ -110,7 +122,11 @@ final class FederationAccessTest {
             await(b.settings.setRule(DomainRule.of("a.test", true)));
             exchange(bob);
             assertEquals(
-                    List.of("dialback"), a.status(0).streams().stream().filter(stream -> !stream.initiated()).map(FederationStatus.StreamStatus::mechanism).toList());
+                    List.of("dialback"),
+                    a.status(0).streams().stream()
+                            .filter(stream -> !stream.initiated())
+                            .map(FederationStatus.StreamStatus::mechanism)
+                            .toList());
         }
     }
 
@@ -128,7 +144,9 @@ final class FederationAccessTest {
     @ValueSource(strings = {"127.0.0.2", "10.1.2.3", "169.254.1.1", "fd00::1"})
     void dnsCannotDirectThisServerToAPrivateAddress(String address) throws Exception {
         network.hosts.put("inside.test", List.of(NetUtil.createInetAddressFromIpAddressString(address)));
-        String error = alice.send(chat("x@inside.test", 1)).until("<message.*</message>").group();
+        String error = alice.send(chat("x@inside.test", 1))
+                .until("<message.*</message>")
+                .group();
         assertTrue(error.contains("<remote-server-not-found") && !error.contains(address), error);
         assertEquals(List.of(), network.attempts);
     }
@@ -137,7 +155,8 @@ final class FederationAccessTest {
     void aStaticRouteMayLeadToAPrivateAddress() throws Exception {
         Site b = network.site("b.test", 1);
         await(a.settings.setNetworks(List.of()));
-        await(a.settings.setRule(new DomainRule("b.test", true, new DomainRule.Route("localhost", b.ports.get(0), true), true, true)));
+        await(a.settings.setRule(
+                new DomainRule("b.test", true, new DomainRule.Route("localhost", b.ports.get(0), true), true, true)));
         try (Wire bob = b.client(0, "bob")) {
             exchange(bob);
         }

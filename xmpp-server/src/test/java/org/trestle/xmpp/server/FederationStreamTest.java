@@ -65,7 +65,8 @@ final class FederationStreamTest {
     private Wire authenticated(int node, String domain, String beforeAuthentication) throws Exception {
         Wire wire = encrypted(node, domain);
         wire.send(header(domain, "a.test")).until("EXTERNAL.*</stream:features>");
-        wire.send(beforeAuthentication + "<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='EXTERNAL'>=</auth>").until("<success[^>]*>");
+        wire.send(beforeAuthentication + "<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='EXTERNAL'>=</auth>")
+                .until("<success[^>]*>");
         wire.send(header(domain, "a.test")).until("</stream:features>");
         return wire;
     }
@@ -79,7 +80,11 @@ final class FederationStreamTest {
     }
 
     @ParameterizedTest
-    @ValueSource(strings = {"<message from='x@b.test' to='y@a.test'/>", "<db:result from='b.test' to='a.test'>key</db:result>"})
+    @ValueSource(
+            strings = {
+                "<message from='x@b.test' to='y@a.test'/>",
+                "<db:result from='b.test' to='a.test'>key</db:result>"
+            })
     void nothingIsAcceptedWithoutTls(String element) throws Exception {
         try (Wire peer = new Wire(new InetSocketAddress(InetAddress.getLoopbackAddress(), a.ports.get(0)))) {
             peer.send(header("b.test", "a.test")).until("<required/></starttls></stream:features>");
@@ -89,8 +94,11 @@ final class FederationStreamTest {
 
     @ParameterizedTest
     @CsvSource({
-        "a.test, a.test, policy-violation", "conference.a.test, a.test, policy-violation", "cb1.a.test, a.test, policy-violation",
-        "b.test, cb1.a.test, host-unknown", "b.test, other.test, host-unknown"
+        "a.test, a.test, policy-violation",
+        "conference.a.test, a.test, policy-violation",
+        "cb1.a.test, a.test, policy-violation",
+        "b.test, cb1.a.test, host-unknown",
+        "b.test, other.test, host-unknown"
     })
     void aPeerCannotClaimALocalDomainOrReachACallBridge(String from, String to, String condition) throws Exception {
         try (Wire peer = encrypted(0, from)) {
@@ -102,25 +110,33 @@ final class FederationStreamTest {
     void aCertificateForAnotherDomainGetsNeitherExternalNorDialback() throws Exception {
         network.site("victim.test", 1);
         try (Wire peer = encrypted(0, "b.test")) {
-            assertFalse(peer.send(header("victim.test", "a.test")).until("<stream:features>.*</stream:features>").group().contains("EXTERNAL"));
-            peer.send("<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='EXTERNAL'>=</auth>").until("<invalid-mechanism");
-            peer.send("<db:result from='victim.test' to='a.test'>guessed&lt;</db:result>").until("<db:result[^>]*type=.invalid");
+            assertFalse(peer.send(header("victim.test", "a.test"))
+                    .until("<stream:features>.*</stream:features>")
+                    .group()
+                    .contains("EXTERNAL"));
+            peer.send("<auth xmlns='urn:ietf:params:xml:ns:xmpp-sasl' mechanism='EXTERNAL'>=</auth>")
+                    .until("<invalid-mechanism");
+            peer.send("<db:result from='victim.test' to='a.test'>guessed&lt;</db:result>")
+                    .until("<db:result[^>]*type=.invalid");
             peer.send(message("x@victim.test", "y@a.test", 1)).until("<not-authorized");
         }
     }
 
     @ParameterizedTest
-    @CsvSource(delimiter = '|', quoteCharacter = '"', value = {
-        "<message from='admin@a.test' to='y@a.test'/> | invalid-from",
-        "<message from='x@sub.b.test' to='y@a.test'/> | invalid-from",
-        "<message from='x@b.test' to='y@c.test'/> | host-unknown",
-        "<message from='x@b.test' to='cb1.a.test'/> | host-unknown",
-        "<message to='y@a.test'/> | improper-addressing",
-        "<message from='x@b.test'/> | improper-addressing",
-        "<unknown/> | unsupported-stanza-type",
-        "<a xmlns='urn:xmpp:sm:3' h='1'/> | bad-format",
-        "<message></iq> | not-well-formed"
-    })
+    @CsvSource(
+            delimiter = '|',
+            quoteCharacter = '"',
+            value = {
+                "<message from='admin@a.test' to='y@a.test'/> | invalid-from",
+                "<message from='x@sub.b.test' to='y@a.test'/> | invalid-from",
+                "<message from='x@b.test' to='y@c.test'/> | host-unknown",
+                "<message from='x@b.test' to='cb1.a.test'/> | host-unknown",
+                "<message to='y@a.test'/> | improper-addressing",
+                "<message from='x@b.test'/> | improper-addressing",
+                "<unknown/> | unsupported-stanza-type",
+                "<a xmlns='urn:xmpp:sm:3' h='1'/> | bad-format",
+                "<message></iq> | not-well-formed"
+            })
     void anInvalidElementEndsTheStream(String element, String condition) throws Exception {
         try (Wire peer = authenticated(0, "b.test", "")) {
             peer.send(element).until("<" + condition);
@@ -141,7 +157,8 @@ final class FederationStreamTest {
     void repliesUseABidirectionalStreamRequestedInEitherNamespace(String namespace) throws Exception {
         String domain = "bidi" + namespace.length() + ".test";
         try (Wire peer = authenticated(0, domain, "<bidi xmlns='" + namespace + "'/>")) {
-            peer.send("<iq type='get' id='p' from='" + domain + "' to='a.test'><ping xmlns='urn:xmpp:ping'/></iq>").until("id=.p. type=.result");
+            peer.send("<iq type='get' id='p' from='" + domain + "' to='a.test'><ping xmlns='urn:xmpp:ping'/></iq>")
+                    .until("id=.p. type=.result");
         }
     }
 
@@ -150,8 +167,11 @@ final class FederationStreamTest {
         try (Wire first = authenticated(0, "resume.test", "");
                 Wire thief = authenticated(1, "thief.test", "");
                 Wire second = authenticated(1, "resume.test", "")) {
-            String id = first.send("<enable" + SM + " resume='true'/>").until("<enabled[^>]* id=.(\\w+)").group(1);
-            first.send("<presence from='x@resume.test/r' to='y@a.test'/>".repeat(3) + "<r" + SM + "/>").until("<a[^>]* h=.3.");
+            String id = first.send("<enable" + SM + " resume='true'/>")
+                    .until("<enabled[^>]* id=.(\\w+)")
+                    .group(1);
+            first.send("<presence from='x@resume.test/r' to='y@a.test'/>".repeat(3) + "<r" + SM + "/>")
+                    .until("<a[^>]* h=.3.");
             String resume = "<resume" + SM + " previd='" + id + "' h='0'/>";
             thief.send(resume).until("<failed");
             second.send(resume).until("<resumed[^>]* h=.3.");
@@ -168,7 +188,8 @@ final class FederationStreamTest {
                 greedy.send(message("x@greedy.test", "quota@a.test/r", "x".repeat(200_000) + i));
                 recipient.until(i + "</body>");
             }
-            greedy.send(message("x@greedy.test", "quota@a.test/r", "x".repeat(200_000))).until("<resource-constraint.*daily quota");
+            greedy.send(message("x@greedy.test", "quota@a.test/r", "x".repeat(200_000)))
+                    .until("<resource-constraint.*daily quota");
             modest.send(message("x@modest.test", "quota@a.test/r", "x".repeat(200_000) + "modest"));
             recipient.until("modest</body>");
         } finally {
@@ -182,7 +203,8 @@ final class FederationStreamTest {
         try (Wire recipient = a.client(1, "rate");
                 Wire peer = authenticated(0, "fast.test", "")) {
             double before = a.counted("rate-limited");
-            peer.send(message("x@fast.test", "rate@a.test/r", "x".repeat(68_000)) + message("x@fast.test", "rate@a.test/r", "last"));
+            peer.send(message("x@fast.test", "rate@a.test/r", "x".repeat(68_000))
+                    + message("x@fast.test", "rate@a.test/r", "last"));
             recipient.until("x</body>.*last</body>");
             assertTrue(a.counted("rate-limited") > before);
         } finally {

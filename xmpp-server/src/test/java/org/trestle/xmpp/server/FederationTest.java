@@ -92,7 +92,7 @@ final class FederationTest {
     }
 
     private void createAccount(String name) throws Exception {
-        await(a.cluster.node(0).accounts.add(name + "@a.test", "secret"));
+        await(a.cluster.node(0).accounts.add(name + "@a.test", "secret", false));
     }
 
     /** Lets the remote user subscribe to the local one, who then logs out. */
@@ -113,7 +113,8 @@ final class FederationTest {
                 Wire stranger = b.client(0, "stranger")) {
             approve("ivy", friend, "friend");
             String messages = IntStream.range(0, 30)
-                    .mapToObj(i -> "<message to='ivy@a.test' id='m" + i + "'><body>" + i + "</body><no-permanent-store xmlns='urn:xmpp:hints'/></message>")
+                    .mapToObj(i -> "<message to='ivy@a.test' id='m" + i + "'><body>" + i
+                            + "</body><no-permanent-store xmlns='urn:xmpp:hints'/></message>")
                     .collect(Collectors.joining());
             stranger.send(messages).until("id=.m20. type=.error");
             friend.send(messages + "<iq type='get' id='p' to='a.test'><ping xmlns='urn:xmpp:ping'/></iq>");
@@ -129,9 +130,10 @@ final class FederationTest {
         createAccount("jack");
         a.cluster.node(0).leads = true;
         try (Wire contact = b.available(0, "contact")) {
-            contact.send("<iq type='get' id='r'><query xmlns='jabber:iq:roster'/></iq>").until("id=.r.");
+            contact.send("<iq type='get' id='r'><query xmlns='jabber:iq:roster'/></iq>")
+                    .until("id=.r.");
             approve("jack", contact, "contact");
-            await(a.cluster.node(0).accounts.delete("jack@a.test"));
+            await(a.cluster.node(0).accounts.del("jack@a.test"));
             contact.until("from=.jack@a.test.[^>]*type=.unsubscribed");
         }
     }

@@ -9,7 +9,7 @@ import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
-import org.trestle.xmpp.feature.FeatureServices;
+import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.OfflineCopyStore;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.Message;
@@ -19,11 +19,11 @@ final class ArchivedCopyStore implements OfflineCopyStore {
     /** A larger message does not fit into one log command three times: for both archives and as a copy. */
     private static final int MAX_ATOMIC_PAYLOAD_BYTES = 128 * 1024;
 
-    private final FeatureServices services;
+    private final FeatureContext context;
     private final OfflineStore store;
 
-    ArchivedCopyStore(FeatureServices services, OfflineStore store) {
-        this.services = services;
+    ArchivedCopyStore(FeatureContext context, OfflineStore store) {
+        this.context = context;
         this.store = store;
     }
 
@@ -46,7 +46,7 @@ final class ArchivedCopyStore implements OfflineCopyStore {
 
     private OfflineMessage copyOf(Message message) {
         return new OfflineMessage(
-                message, services.timers().now(), false, OfflineFeature.isRestricted(services, message), true);
+                message, context.services().timers().now(), false, OfflineFeature.isRestricted(context, message), true);
     }
 
     @Override

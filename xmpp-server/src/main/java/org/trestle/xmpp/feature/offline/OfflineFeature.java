@@ -77,7 +77,7 @@ public final class OfflineFeature implements Feature {
         context.undeliverable((message, account, sender) -> storeMessage(context, store, message, account, sender));
         context.onAvailable(delivery::available);
         context.route().beforeLogDelivery(delivery::beforeLogDelivery);
-        context.storedMessages().offlineCopies(new ArchivedCopyStore(services, store));
+        context.storedMessages().offlineCopies(new ArchivedCopyStore(context, store));
         context.iqResponses(OfflineDelivery.PING_ID_PREFIX, delivery::answered);
         closed = false;
         context.untilClosed(() -> closed = true);
@@ -115,11 +115,7 @@ public final class OfflineFeature implements Feature {
                 account,
                 stanzaId == null ? generateId(context.services()) : stanzaId,
                 new OfflineMessage(
-                        message,
-                        context.services().timers().now(),
-                        dated,
-                        isRestricted(context, message),
-                        archived),
+                        message, context.services().timers().now(), dated, isRestricted(context, message), archived),
                 sender);
         if (kept == null) {
             return archived;
@@ -159,7 +155,8 @@ public final class OfflineFeature implements Feature {
         Jid from = message.from();
         Jid to = message.to();
         if (from != null && to != null && services.endpoints().remoteDomains().isRemote(from.domain())) {
-            return !(to.bare() instanceof BareJid account && context.presence().get().isSubscriber(account, from));
+            return !(to.bare() instanceof BareJid account
+                    && context.presence().get().isSubscriber(account, from));
         }
         return from != null
                 && (from instanceof FullJid || services.domains().test(from.domain()))

@@ -64,7 +64,8 @@ final class DeletedRosterHandler {
     /** Only the leader sends these, because a repetition could cancel the subscriptions of a new account with that name. */
     private void notifyOtherServers(BareJid account, Roster last) {
         for (Contact contact : last.contacts()) {
-            if (contact.state() != SubscriptionState.NONE && endpoints.remoteDomains().isRemote(contact.jid().domain())) {
+            if (contact.state() != SubscriptionState.NONE
+                    && endpoints.remoteDomains().isRemote(contact.jid().domain())) {
                 router.route(Presence.of(Presence.Type.UNSUBSCRIBE, account, contact.jid()), null);
                 router.route(Presence.of(Presence.Type.UNSUBSCRIBED, account, contact.jid()), null);
             }

@@ -16,10 +16,12 @@ import org.trestle.xmpp.xml.ElementReader;
 import org.trestle.xmpp.xml.Namespaces;
 
 final class ContentNamespaceTest {
-    private static final String FORWARDED = "<forwarded xmlns='urn:xmpp:forward:0'><message xmlns='jabber:client'><body>old</body></message></forwarded>";
+    private static final String FORWARDED =
+            "<forwarded xmlns='urn:xmpp:forward:0'><message xmlns='jabber:client'><body>old</body></message></forwarded>";
 
     private static Message message(String payload) {
-        return new Message(Message.Type.CHAT, null, null, null, null, Payload.of(payload.getBytes(StandardCharsets.UTF_8)));
+        return new Message(
+                Message.Type.CHAT, null, null, null, null, Payload.of(payload.getBytes(StandardCharsets.UTF_8)));
     }
 
     @Test
@@ -43,14 +45,18 @@ final class ContentNamespaceTest {
                     "<body xmlns='" + source + "'>a &amp; b</body>",
                     "<c:body xmlns:c=\"" + source + "\"><![CDATA[a & b]]></c:body>",
                     FORWARDED);
-            List<Integer> chosen = random.ints(1 + random.nextInt(4), 0, spellings.size()).boxed().toList();
+            List<Integer> chosen = random.ints(1 + random.nextInt(4), 0, spellings.size())
+                    .boxed()
+                    .toList();
             Message message = message(chosen.stream().map(spellings::get).collect(Collectors.joining()));
             Stanza translated = outbound ? ContentNamespace.outbound(message) : ContentNamespace.inbound(message);
 
             String target = outbound ? Namespaces.SERVER : Namespaces.CLIENT;
             Element body = Element.of("body", target).text("a & b").build();
             assertEquals(
-                    chosen.stream().map(index -> index == 3 ? Element.parse(FORWARDED) : body).toList(),
+                    chosen.stream()
+                            .map(index -> index == 3 ? Element.parse(FORWARDED) : body)
+                            .toList(),
                     ElementReader.elements(translated.payload(), target));
         }
     }

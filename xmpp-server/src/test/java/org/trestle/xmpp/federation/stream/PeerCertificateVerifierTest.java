@@ -23,7 +23,8 @@ import org.trestle.node.pki.TestCa.CertificateSpec;
 
 final class PeerCertificateVerifierTest {
     private final TestCa ca = TestCa.root("Root");
-    private final Map<String, String> authorities = Map.of("root", new String(PemText.write(ca.certificate()), StandardCharsets.US_ASCII));
+    private final Map<String, String> authorities =
+            Map.of("root", new String(PemText.write(ca.certificate()), StandardCharsets.US_ASCII));
     private final PeerCertificateVerifier verifier = new PeerCertificateVerifier(() -> authorities, Instant::now);
 
     PeerCertificateVerifierTest() throws Exception {}
@@ -33,7 +34,8 @@ final class PeerCertificateVerifierTest {
     }
 
     private static CertificateSpec otherName(String type, ASN1Encodable value) {
-        return new CertificateSpec("CN=host").and(new GeneralName(GeneralName.otherName, new OtherName(new ASN1ObjectIdentifier(type), value)));
+        return new CertificateSpec("CN=host")
+                .and(new GeneralName(GeneralName.otherName, new OtherName(new ASN1ObjectIdentifier(type), value)));
     }
 
     @Test
@@ -41,7 +43,9 @@ final class PeerCertificateVerifierTest {
         assertEquals("", objection(new CertificateSpec("CN=x", "*.example.org"), "conference.example.org"));
         assertEquals("", objection(new CertificateSpec("CN=x", "xn--bcher-kva.example"), "bücher.example"));
         assertEquals("", objection(otherName("1.3.6.1.5.5.7.8.5", new DERUTF8String("example.org")), "example.org"));
-        assertEquals("", objection(otherName("1.3.6.1.5.5.7.8.7", new DERIA5String("_xmpp-server.example.org")), "example.org"));
+        assertEquals(
+                "",
+                objection(otherName("1.3.6.1.5.5.7.8.7", new DERIA5String("_xmpp-server.example.org")), "example.org"));
     }
 
     @Test
@@ -58,19 +62,29 @@ final class PeerCertificateVerifierTest {
 
     @Test
     void acceptsServerAuthAloneButNoUnrelatedPurpose() throws Exception {
-        assertEquals("", objection(new CertificateSpec("CN=x", "example.org").onlyFor(KeyPurposeId.id_kp_serverAuth), "example.org"));
-        assertTrue(objection(new CertificateSpec("CN=x", "example.org").onlyFor(KeyPurposeId.id_kp_emailProtection), "example.org").contains("purpose"));
+        assertEquals(
+                "",
+                objection(
+                        new CertificateSpec("CN=x", "example.org").onlyFor(KeyPurposeId.id_kp_serverAuth),
+                        "example.org"));
+        assertTrue(objection(
+                        new CertificateSpec("CN=x", "example.org").onlyFor(KeyPurposeId.id_kp_emailProtection),
+                        "example.org")
+                .contains("purpose"));
     }
 
     @Test
     void needsACompleteChainToATrustedCa() throws Exception {
         TestCa intermediate = ca.intermediate("Intermediate");
-        X509Certificate leaf = intermediate.issue(new CertificateSpec("CN=x", "example.org")).certificate();
+        X509Certificate leaf =
+                intermediate.issue(new CertificateSpec("CN=x", "example.org")).certificate();
         assertEquals(Optional.empty(), verifier.objection(List.of(leaf, intermediate.certificate()), "example.org"));
         assertTrue(verifier.objection(List.of(leaf), "example.org").isPresent());
 
         TestCa impostor = TestCa.root("Root");
-        X509Certificate forged = impostor.issue(new CertificateSpec("CN=x", "example.org")).certificate();
-        assertTrue(verifier.objection(List.of(forged, impostor.certificate()), "example.org").isPresent());
+        X509Certificate forged =
+                impostor.issue(new CertificateSpec("CN=x", "example.org")).certificate();
+        assertTrue(verifier.objection(List.of(forged, impostor.certificate()), "example.org")
+                .isPresent());
     }
 }
