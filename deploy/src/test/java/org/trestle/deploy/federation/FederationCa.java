@@ -4,6 +4,7 @@ import java.math.BigInteger;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.security.KeyPair;
+import java.security.KeyPairGenerator;
 import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.Instant;
@@ -63,7 +64,10 @@ final class FederationCa {
     /** Issues a certificate for a domain and its room service. */
     void issue(String domain, Kind kind) throws Exception {
         String name = kind == Kind.MISNAMED ? "not-" + domain : domain;
-        KeyPair subject = Certificates.generate(random);
+        // ejabberd rejects the EC keys that the JDK writes, because they omit the public key.
+        KeyPairGenerator generator = KeyPairGenerator.getInstance("RSA");
+        generator.initialize(2048, random);
+        KeyPair subject = generator.generateKeyPair();
         KeyPurposeId[] purposes = kind == Kind.SERVER_AUTH
                 ? new KeyPurposeId[] {KeyPurposeId.id_kp_serverAuth}
                 : new KeyPurposeId[] {KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth};

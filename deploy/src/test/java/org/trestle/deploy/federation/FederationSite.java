@@ -114,7 +114,7 @@ final class FederationSite implements AutoCloseable {
                 trestle {
                   data = "%s"
                   node { name = %s, address = "%s" }
-                  tls { key = "%s", certificate = "%s" }
+                  tls { key = "%s", certificate = "%s", bundle = "%s" }
                   turn.enabled = false
                   %s
                 }
@@ -124,6 +124,7 @@ final class FederationSite implements AutoCloseable {
                         hosts.address(node),
                         ca.key(DOMAIN),
                         ca.certificate(DOMAIN),
+                        ca.file(),
                         TIMED ? "" : "cluster { election = 1 s, lease = 6 s, submit = 30 s }"));
         hosts.start(node, trestle("run", "--config", config.toString()));
     }
