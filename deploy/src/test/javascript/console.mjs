@@ -83,7 +83,7 @@ async function changeUser() {
   await page.getByRole("searchbox").fill("bob");
   await button("Disable: bob@trestle.test").click();
   await finish("Disable");
-  await row("bob@trestle.test").getByText("disabled").waitFor();
+  await row("bob@trestle.test").getByText("disabled", { exact: true }).waitFor();
   assert.equal(await focused(), "Enable: bob@trestle.test");
   await request("EXPECT BOB IS LOCKED OUT");
   await page.getByRole("searchbox").fill("");
@@ -156,7 +156,7 @@ async function federation() {
   await row("partner.test").getByText("down", { exact: true }).waitFor();
   await picture("federation");
   await button("Test: partner.test").click();
-  await dialog.getByText("cannot connect to").waitFor();
+  await dialog.getByText("cannot connect to").first().waitFor();
   await picture("federation-test");
   await finish("Close");
 }

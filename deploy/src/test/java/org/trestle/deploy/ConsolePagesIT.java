@@ -122,8 +122,8 @@ final class ConsolePagesIT {
     private static void sendToPartner(NodeProcess node) throws Exception {
         node.command("xmpp", "federation", "mode", "allow-list");
         node.command("xmpp", "federation", "allow", "partner.test", "--route", node.address() + ":1");
-        try (TestClient carol = TestClient.login(node, "carol", "carol's #1 password", "desk")) {
-            carol.connection()
+        try (TestClient bob = TestClient.login(node, "bob", "bob's new password", "desk")) {
+            bob.connection()
                     .sendStanza(StanzaBuilder.buildMessage()
                             .to("erin@partner.test")
                             .setBody("Hello")

@@ -47,7 +47,7 @@ final class FederationSite implements AutoCloseable {
     String consoleNode = NODES.get(0);
 
     /** How long the clients that log in afterwards wait for input. */
-    Duration readTimeout = Duration.ofSeconds(20);
+    Duration readTimeout = TIMED ? Duration.ofSeconds(10) : Await.TIMEOUT;
 
     FederationSite() throws Exception {}
 
