@@ -234,7 +234,7 @@ final class FederationIT {
         AdminSocket.Answer probe =
                 site.tryConsole("node1", "probe server prosody.example --from " + FederationSite.MISNAMED);
         assertTrue(probe.exit() == 1 && probe.text().contains("authentication failed"), probe.text());
-        String doctor = site.tryConsole("node1", "doctor").text();
+        String doctor = site.tryConsole("node1", "xmpp doctor").text();
         assertTrue(doctor.contains("other servers may refuse " + FederationSite.MISNAMED), doctor);
     }
 

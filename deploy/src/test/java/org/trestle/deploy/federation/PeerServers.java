@@ -119,6 +119,7 @@ final class PeerServers {
                 ca_file: "%s"
                 s2s_cafile: "%3$s"
                 s2s_use_starttls: required
+                s2s_max_retry_delay: 1
                 acme: { auto: false }
                 listen:
                   - { port: 5222, module: ejabberd_c2s }

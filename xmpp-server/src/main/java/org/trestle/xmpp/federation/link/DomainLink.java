@@ -35,6 +35,9 @@ final class DomainLink {
     /** Nodes without a replica leave a lost owner's link to its standby for this long. */
     private static final Duration STANDBY_PRIORITY = Duration.ofSeconds(2);
 
+    /** After a handover, the previous owner relays stanzas for this long, because other nodes may still send them to it. */
+    private static final Duration RELAY_PERIOD = Duration.ofSeconds(1);
+
     private static final Duration REPLICA_TIMEOUT = Duration.ofSeconds(60);
     private static final Duration KEEP_ALIVE = Duration.ofSeconds(90);
     private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(10);
@@ -68,6 +71,7 @@ final class DomainLink {
     private int holds;
     private long ownerLostNanos;
     private long replicaNanos;
+    private long relayUntilNanos;
     private long usedNanos;
     private long keptAliveUntilNanos;
     private long lastLogIndex;
@@ -83,6 +87,7 @@ final class DomainLink {
         this.fromLog = new StanzaBuffer(services.budget);
         this.usedNanos = services.federation.nanos();
         this.keptAliveUntilNanos = usedNanos;
+        this.relayUntilNanos = usedNanos;
     }
 
     // Stanzas.
@@ -105,7 +110,12 @@ final class DomainLink {
         if (sender == null && holds == 0) {
             hold();
         }
-        submit(stanza, null);
+        if (sender == null && owner != null && relayUntilNanos - services.federation.nanos() > 0) {
+            // The stanza must reach the new owner before those that its sender's node is now holding back.
+            services.cluster.bus().sendOrQueue(owner.node(), LinkFrame.APPEND.with(stanza));
+        } else {
+            submit(stanza, null);
+        }
     }
 
     void returned(QueuedStanza stanza) {
@@ -231,6 +241,7 @@ final class DomainLink {
             hold();
         }
         owner = next;
+        relayUntilNanos = services.federation.nanos();
         ownerLost = false;
         ownerDeclaredLost = false;
         if (next != null && next.node().equals(services.cluster.self())) {
@@ -241,6 +252,8 @@ final class DomainLink {
                 sender = null;
                 if (next == null || !next.hasReplica()) {
                     unacknowledged.forEach(stanza -> returned.add(services.numbered(stanza.stanza())));
+                } else {
+                    relayUntilNanos = services.federation.nanos() + RELAY_PERIOD.toNanos();
                 }
             }
             if (!hasOwnersReplica()) {
@@ -296,9 +309,9 @@ final class DomainLink {
         }
     }
 
-    /** Moves the link away from this node. Returns false if that needs a standby which does not exist. */
+    /** Moves the link away from this node. Returns whether stanzas still have to pass through this node. */
     boolean handOver() {
-        return sender == null || sender.handOver();
+        return sender == null ? holds > 0 : sender.handOver();
     }
 
     /** Gives the link up because the server stops without a standby. Its stanzas are bounced. */

@@ -330,10 +330,7 @@ public final class OutboundLinks implements RemoteDomains {
 
     /** Starts to move this node's links to its standby. Returns false if no link is left that can move. */
     public boolean handOver() {
-        return links.values().stream()
-                        .filter(link -> link.sender() != null && link.handOver())
-                        .count()
-                > 0;
+        return links.values().stream().filter(DomainLink::handOver).count() > 0;
     }
 
     /** Returns the links that this node owns. */
