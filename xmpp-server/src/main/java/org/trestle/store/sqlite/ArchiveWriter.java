@@ -24,10 +24,10 @@ final class ArchiveWriter {
 
     private final SqliteDatabase database;
     private final ArchiveCatalog catalog;
-    private final ArchiveReader reader;
+    private final SqliteArchiveReader reader;
     private boolean hasDetached = true;
 
-    ArchiveWriter(SqliteDatabase database, ArchiveCatalog catalog, ArchiveReader reader) {
+    ArchiveWriter(SqliteDatabase database, ArchiveCatalog catalog, SqliteArchiveReader reader) {
         this.database = database;
         this.catalog = catalog;
         this.reader = reader;
@@ -129,7 +129,7 @@ final class ArchiveWriter {
         List<RecordPosition> positions = database.list(
                 "SELECT time, sequence FROM entries WHERE archive = ? AND (time, sequence) <= (?, ?) AND sequence < ? "
                         + "ORDER BY time, sequence LIMIT " + BATCH_RECORDS,
-                ArchiveReader::position,
+                SqliteArchiveReader::position,
                 archive.id,
                 through.time(),
                 through.sequence(),
@@ -146,7 +146,7 @@ final class ArchiveWriter {
             List<RecordPosition> positions = database.list(
                     "SELECT time, sequence FROM records INDEXED BY records_by_time WHERE time >= ?1 AND (time > ?1 OR sequence > ?2) "
                             + "AND time < ?3 AND sequence < ?4 ORDER BY time, sequence LIMIT " + BATCH_RECORDS,
-                    ArchiveReader::position,
+                    SqliteArchiveReader::position,
                     after.time(),
                     after.sequence(),
                     before,
@@ -192,7 +192,7 @@ final class ArchiveWriter {
         long freed = 0;
         for (RecordPosition position : database.list(
                 "SELECT time, sequence FROM entries WHERE archive = ? ORDER BY time, sequence LIMIT ?",
-                ArchiveReader::position,
+                SqliteArchiveReader::position,
                 archive.id,
                 maxRecords)) {
             if (freed >= bytes) {

@@ -37,7 +37,7 @@ public final class SqliteEngine implements AutoCloseable {
     private final SqliteDatabase database;
     private final CopyProgress progress;
     private final ArchiveCatalog catalog;
-    private final ArchiveReader reader;
+    private final SqliteArchiveReader reader;
     private final ArchiveWriter writer;
     private final KeyedTable keyed;
     private boolean changed;
@@ -50,7 +50,7 @@ public final class SqliteEngine implements AutoCloseable {
         StoreSchema.migrate(database, StoreSchema.MIGRATIONS);
         progress = new CopyProgress(database);
         catalog = new ArchiveCatalog(database);
-        reader = new ArchiveReader(database, catalog, new RecordIds(seed));
+        reader = new SqliteArchiveReader(database, catalog, new RecordIds(seed));
         writer = new ArchiveWriter(database, catalog, reader);
         keyed = new KeyedTable(database);
         measure();

@@ -21,7 +21,7 @@ import org.trestle.store.codec.SequencedOperation;
 import org.trestle.store.sqlite.ArchiveCatalog.Counters;
 
 /** Answers archive queries. A page is one range of an index, so its cost does not depend on the size of the store. */
-final class ArchiveReader {
+final class SqliteArchiveReader {
     private static final String RANGE =
             " e.archive = ? AND (e.time, e.sequence) > (?, ?) AND (e.time, e.sequence) < (?, ?)";
 
@@ -48,7 +48,7 @@ final class ArchiveReader {
     private final ArchiveCatalog catalog;
     private final RecordIds ids;
 
-    ArchiveReader(SqliteDatabase database, ArchiveCatalog catalog, RecordIds ids) {
+    SqliteArchiveReader(SqliteDatabase database, ArchiveCatalog catalog, RecordIds ids) {
         this.database = database;
         this.catalog = catalog;
         this.ids = ids;
@@ -80,7 +80,7 @@ final class ArchiveReader {
         }
         return database.first(
                 "SELECT time, sequence FROM imported_ids WHERE archive = ? AND id = ?",
-                ArchiveReader::position,
+                SqliteArchiveReader::position,
                 archive.id,
                 id);
     }
