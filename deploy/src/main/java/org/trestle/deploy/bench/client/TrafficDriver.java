@@ -16,7 +16,7 @@ public final class TrafficDriver {
     /** The times at which paced messages were due that are still waiting for an idle conversation. */
     private final ArrayDeque<Long> overdue = new ArrayDeque<>();
 
-    private final LatencyHistogram delays = new LatencyHistogram();
+    private final DelayHistogram delays = new DelayHistogram();
     private final SplittableRandom random = new SplittableRandom(1);
     private int window;
     private int inFlight;

@@ -8,7 +8,7 @@ import java.util.concurrent.TimeUnit;
 import org.trestle.deploy.bench.PerformanceTarget;
 import org.trestle.deploy.bench.ResourceUsage;
 import org.trestle.deploy.bench.Workload;
-import org.trestle.deploy.bench.client.LatencyHistogram;
+import org.trestle.deploy.bench.client.DelayHistogram;
 import org.trestle.deploy.bench.server.TrestleXmppServer;
 import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
@@ -52,7 +52,7 @@ final class FixedRateWorkload implements Workload<XmppBenchmarkServer> {
     @Override
     public Sample run(XmppBenchmarkServer server) throws IOException {
         try (XmppLoad load = new XmppLoad()) {
-            LatencyHistogram latencies = new LatencyHistogram();
+            DelayHistogram latencies = new DelayHistogram();
             List<WindowedFlow> lanes = ThroughputWorkload.pairs(load, server, ClientTransport.PLAIN, latencies);
             long period = TimeUnit.SECONDS.toNanos(1) / RATE;
             long[] due = {System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(100)};

@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 import org.trestle.deploy.bench.PerformanceTarget;
 import org.trestle.deploy.bench.ResourceUsage;
 import org.trestle.deploy.bench.Workload;
-import org.trestle.deploy.bench.client.LatencyHistogram;
+import org.trestle.deploy.bench.client.DelayHistogram;
 import org.trestle.deploy.bench.server.TrestleXmppServer;
 import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
@@ -133,7 +133,7 @@ final class ThroughputWorkload implements Workload<XmppBenchmarkServer> {
             XmppLoad load,
             XmppBenchmarkServer server,
             ClientTransport transport,
-            @org.jspecify.annotations.Nullable LatencyHistogram latencies)
+            @org.jspecify.annotations.Nullable DelayHistogram latencies)
             throws IOException {
         List<WindowedFlow> flows = new ArrayList<>();
         for (int i = 0; i < PAIRS; i++) {

@@ -2,7 +2,7 @@ package org.trestle.deploy.bench.xmpp;
 
 import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
-import org.trestle.deploy.bench.client.LatencyHistogram;
+import org.trestle.deploy.bench.client.DelayHistogram;
 
 /**
  * A message flow from one stream to another with a limited number of messages in flight. Each arrival releases the next
@@ -11,14 +11,14 @@ import org.trestle.deploy.bench.client.LatencyHistogram;
 final class WindowedFlow {
     private final LoadStream from;
     private final ByteBuf message;
-    private final @Nullable LatencyHistogram latencies;
+    private final @Nullable DelayHistogram latencies;
     private final long[] departures;
     private long sent;
     private long received;
     private boolean open;
 
     /** @param window the maximum number of messages in flight */
-    WindowedFlow(LoadStream from, String message, int window, @Nullable LatencyHistogram latencies) {
+    WindowedFlow(LoadStream from, String message, int window, @Nullable DelayHistogram latencies) {
         this.from = from;
         this.message = from.bytes(message);
         this.latencies = latencies;

@@ -4,7 +4,7 @@ import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 
 /** A latency histogram with 16 buckets per power of two. */
-public final class LatencyHistogram {
+public final class DelayHistogram {
     private final long[] buckets = new long[64 * 16];
     private long count;
 
