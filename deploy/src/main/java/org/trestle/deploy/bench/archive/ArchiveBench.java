@@ -21,7 +21,7 @@ import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 public final class ArchiveBench {
     static final String BASELINE = "Baseline";
 
-    static final BenchmarkPage PAGE =
+    public static final BenchmarkPage PAGE =
             new BenchmarkPage("archive", "Archive benchmark: archived chat, pages and memory", """
             The chat was measured for {seconds} s after Trestle had warmed up for {warm-up} s. Each kind of page was \
             measured for {page-seconds} s after {page-warm-up} s. The column "Trestle" is one node. \

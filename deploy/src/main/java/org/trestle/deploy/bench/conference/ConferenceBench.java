@@ -20,7 +20,7 @@ import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
 /** The entry point of {@code deploy/bench conference}. */
 public final class ConferenceBench {
-    static final BenchmarkPage PAGE = new BenchmarkPage(
+    public static final BenchmarkPage PAGE = new BenchmarkPage(
             "conference", "Conferencing benchmark: meetings, chat, reconnect storm and scale", """
             Message archives were off on all three servers. Trestle's figures are sums over its nodes. Each traffic figure \
             covers {seconds} s, and Trestle warmed up for {warm-up} s before the meetings and {chat-warm-up} s before the chat. \

@@ -15,7 +15,7 @@ import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
 /** The entry point of {@code deploy/bench federation}. */
 public final class FederationBench {
-    static final BenchmarkPage PAGE =
+    public static final BenchmarkPage PAGE =
             new BenchmarkPage("federation", "Federation benchmark: CPU per message between two servers", """
             Each figure is the sum over two single-node servers of the same kind, with message archives off. It covers \
             {seconds} s, and Trestle warmed up for {warm-up} s. See the [method](../reference/benchmarks.md#federation).""", """
