@@ -17,7 +17,6 @@ import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRpc;
 import org.trestle.store.blob.DiskBlobStore;
-import org.trestle.store.blob.VerifyingInputStream;
 
 /**
  * Copies blobs between nodes in bulk RPCs. Each transfer has one piece in flight, so it follows the speed of the slower
@@ -72,7 +71,7 @@ public final class PeerBlobs implements AutoCloseable {
     /** Copies a local blob to a node, and returns when that node has flushed a copy with this hash to its disk. */
     void send(NodeId node, String blob, long size, String sha256) throws IOException {
         byte[] response = new byte[0];
-        try (InputStream content = new VerifyingInputStream(disk.open(blob, 0), size, sha256)) {
+        try (InputStream content = disk.open(blob, 0)) {
             for (long offset = 0; offset < size; offset += WRITE_PIECE_BYTES) {
                 Piece piece = new Piece(blob, size, offset, content.readNBytes(WRITE_PIECE_BYTES));
                 response = BlockingCalls.await(rpc.callBulk(node, WRITE, piece.encode()));
