@@ -15,7 +15,7 @@
   <properties>
     <!-- A directory with the Java modules of another architecture. If it is set, a release includes an archive for that architecture. -->
     <jmods/>
-    <!-- The number of integration test classes that run at a time, and the JUnit tags that only deploy/edge-scenarios includes. -->
+    <!-- The number of integration test classes that run at a time, and the JUnit tag of the long campaigns, which run only on request. -->
     <it.forks>3</it.forks>
     <it.excludedGroups>extended</it.excludedGroups>
   </properties>

@@ -131,6 +131,7 @@ final class MigrationIT {
                   hosts = { ["%s"] = { "accounts", "roster", "private", "archive-archive", "pep-pubsub" } } }
                 output { type = "xep0227"; path = "%s" }
                 """.formatted(directory, TestCluster.DOMAIN, portable));
+        Shell.run("chmod", "-R", "a+rwX", directory.toString()); // The migrator switches from root to the user prosody.
         Shell.run("prosody-migrator", "--config=" + config, "input", "output");
         assertCounts(xmpp("import", portable, "--json"), "accounts=3", "skipped=0");
         users.verifyAccounts(node);

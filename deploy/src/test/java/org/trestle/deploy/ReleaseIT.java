@@ -12,6 +12,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -50,6 +51,7 @@ final class ReleaseIT {
     }
 
     @Test
+    @Tag("extended")
     void buildIsReproducible() throws Exception {
         assumeTrue(
                 Shell.tryRun("git", "rev-parse", "--show-toplevel").exit() == 0,

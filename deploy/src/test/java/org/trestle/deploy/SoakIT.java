@@ -24,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.deploy.bridge.BridgeTraffic;
 import org.trestle.deploy.bridge.MessageFlow;
@@ -33,6 +34,7 @@ import org.trestle.deploy.bridge.OperatorWrites;
  * Runs user, call bridge and operator traffic while nodes are stopped, killed, paused and partitioned. The nodes have
  * the default timing and a small heap. {@code deploy/soak} runs this test for any duration.
  */
+@Tag("extended")
 final class SoakIT {
     private static final int USER_COUNT = 6;
     private static final long EVERY_MILLIS = 200;

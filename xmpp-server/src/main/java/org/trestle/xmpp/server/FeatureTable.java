@@ -16,6 +16,8 @@ final class FeatureTable {
                 # Supported RFCs and XEPs
 
                 This page is generated from the code. Each version is that of the specification which the code implements.
+                [trestle.doap](trestle.doap) has the same list in machine-readable form (XEP-0453). Together, these specifications meet the
+                level "Advanced Server" in every category of the compliance suites (XEP-0479).
 
                 | Specification | Title | Version | Support | Since |
                 |---|---|---|---|---|

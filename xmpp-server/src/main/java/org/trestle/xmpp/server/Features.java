@@ -108,11 +108,13 @@ public final class Features {
                 breakout);
     }
 
-    /** Returns the specifications that the stream layer implements without a feature. */
+    /** Returns the specifications that are implemented without a feature, mostly in the stream layer. */
     static List<FeatureInfo> ofStreams() {
         return List.of(
                 new FeatureInfo("RFC 6120", "XMPP: Core", "2011-03", FeatureInfo.State.PARTIAL, "0.1"),
                 new FeatureInfo("RFC 7395", "An XMPP Subprotocol for WebSocket", "2014-10"),
+                new FeatureInfo("RFC 7590", "Use of TLS in XMPP", "2015-06"),
+                new FeatureInfo("XEP-0227", "Portable Import/Export Format for XMPP-IM Servers", "1.1"),
                 new FeatureInfo("XEP-0114", "Jabber Component Protocol", "1.6"),
                 new FeatureInfo(
                         "XEP-0124",

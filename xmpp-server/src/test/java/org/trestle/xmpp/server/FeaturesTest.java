@@ -8,6 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.stream.Stream;
+import javax.xml.parsers.DocumentBuilderFactory;
 import org.junit.jupiter.api.Test;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureInfo;
@@ -15,6 +16,7 @@ import org.trestle.xmpp.feature.FeatureInfo;
 /** Checks that the manual's list of supported specifications matches the code. */
 final class FeaturesTest {
     private static final Path DOCUMENT = Path.of("../docs/reference/xeps.md");
+    private static final Path DOAP = Path.of("../docs/reference/trestle.doap");
 
     @Test
     void theDocumentIsUpToDate() throws IOException {
@@ -28,6 +30,22 @@ final class FeaturesTest {
                 "docs/reference/xeps.md is out of date; regenerate it with: "
                         + "mvn -pl xmpp-server -am test -Dtest=FeaturesTest -Dsurefire.failIfNoSpecifiedTests=false "
                         + "-Dtrestle.golden=write");
+    }
+
+    @Test
+    void theDoapFileIsWellFormedAndUpToDate() throws Exception {
+        String doap = DoapFile.of(implemented());
+        if (System.getProperty("trestle.golden", "").equals("write")) {
+            Files.writeString(DOAP, doap);
+        }
+        assertEquals(doap, Files.readString(DOAP), "regenerate " + DOAP + " together with " + DOCUMENT);
+        assertEquals(
+                "RDF",
+                DocumentBuilderFactory.newDefaultNSInstance()
+                        .newDocumentBuilder()
+                        .parse(DOAP.toFile())
+                        .getDocumentElement()
+                        .getLocalName());
     }
 
     @Test

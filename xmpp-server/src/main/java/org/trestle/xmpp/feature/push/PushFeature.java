@@ -1,7 +1,10 @@
 package org.trestle.xmpp.feature.push;
 
+import java.util.List;
+import java.util.Set;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.xmpp.feature.AccountsOnlyIqHandler;
+import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureInfo;
@@ -32,7 +35,9 @@ public final class PushFeature implements Feature {
                 new PushTriggers(store, publisher, services.cluster().directory());
         PushRequests requests = new PushRequests(context, store);
         context.untilClosed(store.watch());
-        context.disco(NAMESPACE, Scope.ACCOUNT);
+        context.discovery()
+                .accountInfo(account ->
+                        isAvailable(services) ? new DiscoInfo(List.of(), Set.of(NAMESPACE), List.of()) : null);
         context.iq(
                 Iq.Type.SET,
                 "enable",
