@@ -127,12 +127,17 @@ final class MigrationIT {
         Path portable = Files.createDirectory(directory.resolve("xep0227"));
         Path config = Files.writeString(
                 directory.resolve("migrator.cfg.lua"), """
-                input { type = "internal"; path = "%s/data"
+                input { type = "internal"; path = "%s/data";
                   hosts = { ["%s"] = { "accounts", "roster", "private", "archive-archive", "pep-pubsub" } } }
                 output { type = "xep0227"; path = "%s" }
                 """.formatted(directory, TestCluster.DOMAIN, portable));
+        // The migrator writes this format to the data directory that is named in its script.
+        String script =
+                Files.readString(Path.of("/usr/bin/prosody-migrator")).replace("/var/lib/prosody", portable.toString());
+        Path migrator = Files.writeString(directory.resolve("migrator"), script);
+        Shell.run("chmod", "+x", migrator.toString());
         Shell.run("chmod", "-R", "a+rwX", directory.toString()); // The migrator switches from root to the user prosody.
-        Shell.run("prosody-migrator", "--config=" + config, "input", "output");
+        Shell.run(migrator.toString(), "--config=" + config, "input", "output");
         assertCounts(xmpp("import", portable, "--json"), "accounts=3", "skipped=0");
         users.verifyAccounts(node);
         users.verifyPepAndArchive(node);

@@ -172,8 +172,9 @@ public record CredentialSnapshot(
         int newest = keys.get(0).epoch();
         return new CredentialRefusal(
                 CredentialRefusalCause.OLD_KEY,
-                "derived from the key of epoch " + key.epoch() + " of " + newest
-                        + ", which is no longer valid: give the issuer the newest key (\"turn credentials list "
+                "the credential was derived from the key of epoch " + key.epoch()
+                        + ", which is retired; the newest epoch is " + newest
+                        + ": give the issuer the newest key (\"turn credentials list "
                         + "--show-secrets\")");
     }
 

@@ -65,8 +65,8 @@ final class RefusalCausesTest {
 
     @Test
     void retiredKeyIsReportedOnlyForItsOwnCredentials() {
-        refused(madeWith(six), "RETIRED_KEY derived from the key of epoch 6 of 7");
-        refused(madeWith(five), "RETIRED_KEY derived from the key of epoch 5 of 7");
+        refused(madeWith(six), "RETIRED_KEY the credential was derived from the key of epoch 6, which is retired");
+        refused(madeWith(five), "RETIRED_KEY the credential was derived from the key of epoch 5, which is retired");
         IssuedCredentials good = madeWith(seven);
         assertTrue(sim.client()
                 .challenged()
@@ -74,7 +74,7 @@ final class RefusalCausesTest {
                 .allocate()
                 .isSuccess());
         sim.tickAfter(3600 + 94);
-        refused(madeWith(six), "RETIRED_KEY derived from the key of epoch 6 of 7");
+        refused(madeWith(six), "RETIRED_KEY the credential was derived from the key of epoch 6, which is retired");
         refused(good, "CLOCK_OFF expired 94 s ago");
         sim.tickAfter(3 * 3600);
         refused(good, "EXPIRED expired 3 h ago");
@@ -166,7 +166,7 @@ final class RefusalCausesTest {
         IssuedCredentials good = madeWith(seven);
         snapshot = new CredentialSnapshot(snapshot.users(), snapshot.keys(), Map.of(), false);
         refused(good, "SWITCHED_OFF the credential is otherwise valid, but time-limited credentials are switched off");
-        refused(madeWith(six), "RETIRED_KEY derived from the key of epoch 6 of 7");
+        refused(madeWith(six), "RETIRED_KEY the credential was derived from the key of epoch 6, which is retired");
         assertNull(snapshot.issue("erin", HOUR, start));
         assertTrue(sim.client().challenged().as("bench", "secret").allocate().isSuccess());
     }

@@ -46,7 +46,7 @@ final class SshAuthenticator implements PasswordAuthenticator, PublickeyAuthenti
     public boolean authenticate(String name, String password, ServerSession session) {
         InetSocketAddress peer = peer(session);
         if (name.indexOf('@') >= 0) {
-            journal.refused(peer, name, "no-account", "only operator accounts (user list) can log in with SSH");
+            journal.refused(peer, name, "no-account", "only operators can log in with SSH, and XMPP users cannot");
             return false;
         }
         SaslChannel channel = new SaslChannel(true, false, ChannelBindings.NONE, List.of(), peer.getAddress());

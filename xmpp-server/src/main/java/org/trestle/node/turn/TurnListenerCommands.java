@@ -38,7 +38,7 @@ public final class TurnListenerCommands {
                 CommandDefinition.change(
                         "turn listen",
                         "<interface>…",
-                        "listens on these interfaces or addresses; none: as configured",
+                        "listens on these interfaces or addresses; the word none restores the configured ones",
                         TurnListenerCommands::listen),
                 CommandDefinition.change(
                         "turn tls",

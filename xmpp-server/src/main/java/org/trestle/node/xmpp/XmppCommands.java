@@ -146,7 +146,7 @@ public final class XmppCommands {
                 CommandDefinition.change(
                         "xmpp listen",
                         "<interface>…",
-                        "listens on these interfaces or addresses; none: as configured",
+                        "listens on these interfaces or addresses; the word none restores the configured ones",
                         XmppCommands::listen),
                 CommandDefinition.change(
                         "xmpp certs",

@@ -36,7 +36,8 @@ public final class SessionMeters {
         overrun = registry.counter("xmpp.endpoint.closed", "why", "overrun");
         shed = registry.counter("xmpp.endpoint.closed", "why", "memory");
         omitted = Counter.builder("xmpp.endpoint.omitted")
-                .description("Room stanzas of anonymous occupants that were not sent to an account that is far behind")
+                .description(
+                        "Room stanzas from anonymous occupants that were omitted because the recipient's queue was long")
                 .register(registry);
         detached = registry.counter("xmpp.resumption", "event", "lost");
         resumed = registry.counter("xmpp.resumption", "event", "resumed");

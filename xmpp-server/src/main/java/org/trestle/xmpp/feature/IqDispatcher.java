@@ -68,8 +68,8 @@ final class IqDispatcher {
             if (requester instanceof Endpoint endpoint) {
                 endpoint.onLoop(() -> endpoint.pending(iq, answered));
             }
-            // The sender is still resumed after this pause: a response from another thread does so in a later task of
-            // this loop.
+            // The pause cannot come too late: a response from another thread ends it in a later task of this event
+            // loop.
             requester.pauseReading(answered);
         }
     }

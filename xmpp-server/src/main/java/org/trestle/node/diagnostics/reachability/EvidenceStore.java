@@ -91,7 +91,7 @@ public final class EvidenceStore {
         return parts;
     }
 
-    /** Returns what a node answers to prove that a name leads to it. The value reveals nothing about the node. */
+    /** Returns the token by which a probe verifies that a DNS name reaches this node. The token reveals nothing about the node. */
     static String identity(NodeId node) {
         return sha256("trestle identity " + node.value()).substring(0, 24);
     }

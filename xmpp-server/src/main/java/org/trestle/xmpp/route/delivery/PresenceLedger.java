@@ -48,7 +48,7 @@ final class PresenceLedger {
     private final int maxPerAudience;
     private final Budget budget;
 
-    /** @param maxPerAudience the maximum number of entries per audience */
+    /** @param maxPerAudience the maximum number of senders whose presence is tracked for one session or component */
     PresenceLedger(int maxPerAudience, Budget budget) {
         this.budget = budget;
         this.maxPerAudience = maxPerAudience;

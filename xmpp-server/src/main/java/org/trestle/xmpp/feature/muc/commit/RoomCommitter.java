@@ -35,8 +35,8 @@ public final class RoomCommitter {
     private static final int MAX_IN_FLIGHT_MESSAGES = 500;
 
     /**
-     * The milliseconds between two batches of messages. A large room uses the longer period, because its occupants
-     * receive all messages of a log entry in one write.
+     * The milliseconds between two batches of messages. A large room uses {@link #LARGE_ROOM_PERIOD_MILLIS}: each
+     * batch costs one write per occupant, so fewer batches save many writes.
      */
     private static final int BATCH_PERIOD_MILLIS = 3;
 
