@@ -47,6 +47,8 @@ final class ArchiveRuleTest {
     @Test
     void theArchiveDecidesWhetherAnOccupantHasMissedAMessage() {
         String history = """
+        0.000000 alice node1 sends talk s1
+        0.000000 alice node1 sends talk s2
         0.000001 bob node2 hears talk alice s1 Z
         0.000002 bob node2 hears talk alice s2 A
         0.000003 carol node3 hears talk alice s1 Z

@@ -2,10 +2,10 @@ package org.trestle.xmpp.endpoint;
 
 import java.util.LinkedHashSet;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.Priority;
+import org.trestle.xmpp.endpoint.order.QueuedDeliveries;
 import org.trestle.xmpp.policy.MemoryLimits;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stanza.Stanza;
@@ -26,7 +26,7 @@ public final class CongestionTracker {
     private final Endpoint endpoint;
     private final EndpointContext context;
     private final AtomicLong inFlightBytes = new AtomicLong();
-    private final AtomicInteger queuedDeliveries = new AtomicInteger();
+    private final QueuedDeliveries queued = new QueuedDeliveries();
     private final Set<StanzaSource> pausedSources = new LinkedHashSet<>(4);
     private boolean slow;
     private long slowSinceNanos;
@@ -69,20 +69,9 @@ public final class CongestionTracker {
         context.memory().routing().release(size);
     }
 
-    /**
-     * Counts a stanza in the event loop's task queue that must not be overtaken by one that the loop delivers without
-     * queuing. Thread-safe.
-     */
-    public void beginQueuedDelivery() {
-        queuedDeliveries.incrementAndGet();
-    }
-
-    public void endQueuedDelivery() {
-        queuedDeliveries.decrementAndGet();
-    }
-
-    public boolean hasQueuedDeliveries() {
-        return queuedDeliveries.get() > 0;
+    /** Returns what keeps the stanzas that are in flight to the event loop in order. Thread-safe. */
+    public QueuedDeliveries queued() {
+        return queued;
     }
 
     /** Returns whether the peer has stopped keeping up with its output. */

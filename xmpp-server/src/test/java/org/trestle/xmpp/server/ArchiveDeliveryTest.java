@@ -46,7 +46,7 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
         cluster.log().lag(cluster.node(1).id, true);
         alice.chat(bob.jid, "archived");
         chat(alice, bob.jid.toString(), "<body>direct</body>" + NO_STORE);
-        alice.send(Presence.of(Presence.Type.AVAILABLE, null, bob.jid)).chat(bob.jid, "archived too");
+        alice.send(Presence.of(Presence.Type.AVAILABLE, null, bob.jid));
         cluster.settleAll();
         assertNull(bob.next());
         assertEquals(1, alice.handled());
@@ -55,8 +55,17 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
         bob.expectMessage("archived");
         bob.expectMessage("direct");
         bob.expectPresence(Presence.Type.AVAILABLE, alice.jid);
-        bob.expectMessage("archived too");
-        assertEquals(4, await(alice.safe()));
+        assertEquals(3, await(alice.safe()));
+    }
+
+    @Test
+    void anArchivedMessageWaitsUntilAnEarlierDirectOneHasArrived() throws Exception {
+        cluster.node(0).barriersBlocked = true;
+        int entries = cluster.log().size();
+        chat(alice, bob.jid.toString(), "<body>direct</body>" + NO_STORE).chat(bob.jid, "archived");
+        bob.expectMessage("direct");
+        cluster.settleAll();
+        assertEquals(entries, cluster.log().size());
     }
 
     @Test

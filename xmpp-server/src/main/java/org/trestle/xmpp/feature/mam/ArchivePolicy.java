@@ -67,7 +67,9 @@ final class ArchivePolicy {
         boolean isUser = toUser
                 || kind == DomainKind.ANOTHER_SERVER
                 || (kind == DomainKind.ACCOUNTS && to.bare() instanceof BareJid account && isUser(account));
-        return (isUser || kind == DomainKind.COMPONENT) && archives(sender, to, isUser);
+        return (isUser || kind == DomainKind.COMPONENT)
+                && services.accounts().exists(sender.toString())
+                && archives(sender, to, isUser);
     }
 
     private boolean archives(BareJid account, Jid peer, boolean isUser) {

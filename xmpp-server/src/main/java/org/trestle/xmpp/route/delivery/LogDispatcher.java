@@ -93,12 +93,10 @@ public final class LogDispatcher implements AutoCloseable {
             return;
         }
         StanzaSource source = sourceOf(message, sender);
-        session.congestion().beginQueuedDelivery();
-        endpoints.inLogOrder(session, () -> {
+        endpoints.inLogOrder(session, session.congestion().queued().fromLog(() -> {
             session.congestion().unreserve(message);
-            session.congestion().endQueuedDelivery();
             write(session, message, index, source, sender, copy);
-        });
+        }));
     }
 
     private void write(

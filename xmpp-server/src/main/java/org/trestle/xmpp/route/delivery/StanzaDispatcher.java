@@ -110,7 +110,7 @@ public final class StanzaDispatcher {
     public boolean deliverLocally(Endpoint endpoint, RecipientMode recipient, Envelope envelope) {
         boolean onLoop = endpoint.loop().inEventLoop();
         // An archived message that is still queued for the endpoint may be an earlier one of the same sender.
-        if (onLoop && !endpoint.congestion().hasQueuedDeliveries()) {
+        if (onLoop && !endpoint.congestion().queued().mustQueue()) {
             deliver(endpoint, recipient, envelope);
             return true;
         }
@@ -133,20 +133,15 @@ public final class StanzaDispatcher {
         if (paused != null) {
             paused.pauseReading(holder);
         }
-        if (onLoop) {
-            endpoint.congestion().beginQueuedDelivery();
-        }
+        Runnable delivery = () -> {
+            endpoint.congestion().unreserve(stanza);
+            if (paused != null) {
+                paused.resumeReading(holder);
+            }
+            deliver(endpoint, recipient, envelope);
+        };
         try {
-            endpoint.loop().execute(() -> {
-                endpoint.congestion().unreserve(stanza);
-                if (onLoop) {
-                    endpoint.congestion().endQueuedDelivery();
-                }
-                if (paused != null) {
-                    paused.resumeReading(holder);
-                }
-                deliver(endpoint, recipient, envelope);
-            });
+            endpoint.loop().execute(endpoint.congestion().queued().direct(delivery, onLoop));
             return true;
         } catch (RejectedExecutionException stopped) {
             endpoint.congestion().unreserve(stanza);
