@@ -42,7 +42,7 @@ import org.trestle.node.jitsi.JitsiCommands;
 import org.trestle.node.ldap.LdapCommands;
 import org.trestle.node.ldap.LdapService;
 import org.trestle.node.migration.MigrationCommands;
-import org.trestle.node.migration.MigrationServices;
+import org.trestle.node.migration.MigrationDependencies;
 import org.trestle.node.pki.CertificateValidator;
 import org.trestle.node.pki.IdentityLoader;
 import org.trestle.node.pki.PkiCommands;
@@ -109,7 +109,7 @@ final class Capabilities {
             BackupCommands.Dependencies backup,
             StoreCommands store,
             PostgresCommands postgres,
-            MigrationServices migration,
+            MigrationDependencies migration,
             PubSubCommands pubSub,
             NodeDrain drain,
             SupportCommands.Dependencies support,

@@ -25,7 +25,7 @@ import org.trestle.node.diagnostics.support.NodeInfoCollector;
 import org.trestle.node.diagnostics.support.SupportCommands;
 import org.trestle.node.drain.NodeDrain;
 import org.trestle.node.federation.FederationCapability;
-import org.trestle.node.migration.MigrationServices;
+import org.trestle.node.migration.MigrationDependencies;
 import org.trestle.node.pki.CertificateValidator;
 import org.trestle.node.pki.IdentityLoader;
 import org.trestle.node.pki.PkiFileResolver;
@@ -173,7 +173,7 @@ final class NodeAdministration {
                 backup(),
                 new StoreCommands(cluster, runtime.store),
                 new PostgresCommands(cluster, new PostgresAdministration(runtime.store, cluster)),
-                new MigrationServices(cluster, access.accounts, settings, runtime.store, timers, runtime.random),
+                new MigrationDependencies(cluster, access.accounts, settings, runtime.store, timers, runtime.random),
                 new PubSubCommands(
                         cluster,
                         new StoredPubSubAdministration(cluster, runtime.store, timers, services.queryExecutor)),

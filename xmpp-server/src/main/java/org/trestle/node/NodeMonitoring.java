@@ -14,9 +14,9 @@ import org.trestle.node.diagnostics.alarms.ClockAlarms;
 import org.trestle.node.diagnostics.alarms.ClusterAlarms;
 import org.trestle.node.diagnostics.alarms.ExternalTurnAlarms;
 import org.trestle.node.diagnostics.alarms.HostAlarms;
+import org.trestle.node.diagnostics.alarms.MemberStartCommands;
 import org.trestle.node.diagnostics.alarms.RelayAlarms;
 import org.trestle.node.diagnostics.alarms.ServiceAlarms;
-import org.trestle.node.diagnostics.alarms.StartCommandCache;
 import org.trestle.node.diagnostics.alarms.TaskAlarms;
 import org.trestle.node.diagnostics.doctor.ClockCheck;
 import org.trestle.node.diagnostics.doctor.HostResources;
@@ -74,7 +74,7 @@ final class NodeMonitoring {
                 new ResolvedRefusalTracker(access.callBridges, cluster.directory(), timers::now);
         alarms = new AlarmTracker(
                 List.of(
-                        new ClusterAlarms(cluster, new StartCommandCache(cluster, options.startCommand())),
+                        new ClusterAlarms(cluster, new MemberStartCommands(cluster, options.startCommand())),
                         new CertificateAlarms(List.of(
                                 services.keys::problems,
                                 services.turn::certificateProblems,

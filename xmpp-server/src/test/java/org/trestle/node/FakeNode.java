@@ -47,7 +47,7 @@ import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.diagnostics.alarms.AlarmCollector;
 import org.trestle.node.diagnostics.alarms.AlarmTracker;
 import org.trestle.node.diagnostics.alarms.ClusterAlarms;
-import org.trestle.node.diagnostics.alarms.StartCommandCache;
+import org.trestle.node.diagnostics.alarms.MemberStartCommands;
 import org.trestle.node.diagnostics.alarms.notify.FakeAlarmNotifier;
 import org.trestle.node.diagnostics.doctor.HostResources;
 import org.trestle.node.diagnostics.journal.FakeJournal;
@@ -66,7 +66,7 @@ import org.trestle.node.dns.FakeZones;
 import org.trestle.node.drain.NodeDrain;
 import org.trestle.node.federation.FederationCapability;
 import org.trestle.node.ldap.LdapService;
-import org.trestle.node.migration.MigrationServices;
+import org.trestle.node.migration.MigrationDependencies;
 import org.trestle.node.pki.CertificateValidator;
 import org.trestle.node.pki.IdentityLoader;
 import org.trestle.node.pki.PkiDirectory;
@@ -104,8 +104,8 @@ import org.trestle.xmpp.feature.muc.model.Affiliation;
 import org.trestle.xmpp.feature.muc.store.RoomRows;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.server.ConnectedPeerInfo;
 import org.trestle.xmpp.server.DrainProgress;
-import org.trestle.xmpp.server.OnlineEndpoint;
 import org.trestle.xmpp.server.RedirectTargets;
 
 /**
@@ -147,7 +147,7 @@ final class FakeNode extends FakeMembership implements XmppControl {
     final List<Finding> hostFindings = new ArrayList<>();
     final AlarmTracker alarms = new AlarmTracker(
             List.of(
-                    new ClusterAlarms(cluster(), new StartCommandCache(cluster(), "systemctl start trestle")),
+                    new ClusterAlarms(cluster(), new MemberStartCommands(cluster(), "systemctl start trestle")),
                     () -> localAlarms),
             new FrozenTimers());
     private final ActivityMonitor watch;
@@ -177,12 +177,12 @@ final class FakeNode extends FakeMembership implements XmppControl {
         }
         files = PkiDirectory.in(data);
         changes = new NodeStateManager(data, NodeState.NEW, unused -> {}, new SimpleMeterRegistry());
-        sessionQuery(second, Stream.of(online("bob@example.com/desk", OnlineEndpoint.Role.AWAY, "10.61.7.9")));
+        sessionQuery(second, Stream.of(online("bob@example.com/desk", ConnectedPeerInfo.Role.AWAY, "10.61.7.9")));
         sessionQuery = sessionQuery(
                 questions,
                 Stream.of(
-                        online("cb1.example.com", OnlineEndpoint.Role.ACTIVE, "10.61.7.20"),
-                        online("alice@example.com/phone\u202e", OnlineEndpoint.Role.SESSION, "10.61.7.8")));
+                        online("cb1.example.com", ConnectedPeerInfo.Role.ACTIVE, "10.61.7.20"),
+                        online("alice@example.com/phone\u202e", ConnectedPeerInfo.Role.SESSION, "10.61.7.8")));
         watch(second);
         watch = watch(questions);
         dns(second);
@@ -303,13 +303,13 @@ final class FakeNode extends FakeMembership implements XmppControl {
                 tables, BareJid.of("archive@conference.example.com"), Map.of("bob@example.com", Affiliation.OWNER));
     }
 
-    private static OnlineEndpoint online(String jid, OnlineEndpoint.Role role, String address) {
-        return new OnlineEndpoint(
-                jid, role, address, role != OnlineEndpoint.Role.ACTIVE, Instant.parse("2026-11-21T15:30:00Z"));
+    private static ConnectedPeerInfo online(String jid, ConnectedPeerInfo.Role role, String address) {
+        return new ConnectedPeerInfo(
+                jid, role, address, role != ConnectedPeerInfo.Role.ACTIVE, Instant.parse("2026-11-21T15:30:00Z"));
     }
 
     /** Creates the session query of one node, with some refused logins on the second node. */
-    private SessionQuery sessionQuery(NodeRpc node, Stream<OnlineEndpoint> online) {
+    private SessionQuery sessionQuery(NodeRpc node, Stream<ConnectedPeerInfo> online) {
         LoginJournal journal = new LoginJournal(
                 Runnable::run, () -> Instant.parse("2026-11-21T15:30:00Z").toEpochMilli());
         if (node.equals(second)) {
@@ -317,7 +317,7 @@ final class FakeNode extends FakeMembership implements XmppControl {
             journal.refused(peer, "eve@example.com", "no-account", "there is no such account");
             journal.refused(peer, "eve@example.com", "no-account", "there is no such account");
         }
-        List<OnlineEndpoint> all = online.toList();
+        List<ConnectedPeerInfo> all = online.toList();
         DirectorySessionLister entries = new DirectorySessionLister(directory, accounts, callBridges, settings());
         return new SessionQuery(clusterOf(node), entries, all::stream, journal, Runnable::run);
     }
@@ -376,7 +376,8 @@ final class FakeNode extends FakeMembership implements XmppControl {
                         account -> accounts.status(account).expiry() != null),
                 FakeStore.commands(cluster(), clusterOf(second)),
                 new PostgresCommands(cluster(), new FakePostgresControl()),
-                new MigrationServices(cluster(), accounts(), settings(), FakeStore.empty(), new FrozenTimers(), random),
+                new MigrationDependencies(
+                        cluster(), accounts(), settings(), FakeStore.empty(), new FrozenTimers(), random),
                 new PubSubCommands(cluster(), new FakePubSub()),
                 new NodeDrain(new NodeDrain.Dependencies(cluster(), this, turn, 5223, 0, new FrozenTimers())),
                 support,

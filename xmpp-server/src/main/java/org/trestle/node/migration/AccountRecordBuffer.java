@@ -26,12 +26,12 @@ final class AccountRecordBuffer implements AutoCloseable {
 
     private final MigrationReport report;
     private final boolean dryRun;
-    private final ExecutorService writers = MigrationServices.pool(WRITERS);
+    private final ExecutorService writers = MigrationDependencies.pool(WRITERS);
     private final AccountRecordWriter.Targets targets;
     private final Map<BareJid, List<AccountRecord>> buffered = new LinkedHashMap<>();
     private int chars;
 
-    AccountRecordBuffer(MigrationServices services, MigrationReport report, boolean dryRun) {
+    AccountRecordBuffer(MigrationDependencies services, MigrationReport report, boolean dryRun) {
         this.report = report;
         this.dryRun = dryRun;
         this.targets = new AccountRecordWriter.Targets(
@@ -40,7 +40,7 @@ final class AccountRecordBuffer implements AutoCloseable {
                 services.blockLists(),
                 services.offlineMessages(),
                 services.archivePreferences(),
-                services.content(MigrationServices.pool(2)));
+                services.content(MigrationDependencies.pool(2)));
     }
 
     void add(BareJid account, DataKind kind, Element content, @Nullable ImportedNode node, String id, Instant time)

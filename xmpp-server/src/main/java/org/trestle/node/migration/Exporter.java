@@ -36,17 +36,17 @@ final class Exporter {
     private static final String PUBSUB_OWNER = PUBSUB + "#owner";
     private static final String PRIVACY = "jabber:iq:privacy";
 
-    private final MigrationServices services;
+    private final MigrationDependencies services;
     private final MigrationReport report;
     private final Writer out;
     private final AccountContent content;
     private final RosterTransfer rosters;
 
-    Exporter(MigrationServices services, MigrationReport report, Writer out) {
+    Exporter(MigrationDependencies services, MigrationReport report, Writer out) {
         this.services = services;
         this.report = report;
         this.out = out;
-        this.content = services.content(MigrationServices.pool(1));
+        this.content = services.content(MigrationDependencies.pool(1));
         this.rosters = services.rosters();
     }
 

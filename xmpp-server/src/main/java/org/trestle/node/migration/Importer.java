@@ -41,7 +41,7 @@ final class Importer implements ImportSink, AutoCloseable {
             "pubsub#notify_retract",
             "pubsub#title");
 
-    private final MigrationServices services;
+    private final MigrationDependencies services;
     private final MigrationReport report;
     private final boolean dryRun;
     private final Set<String> domains;
@@ -57,7 +57,7 @@ final class Importer implements ImportSink, AutoCloseable {
     /** The owners whose data has been reported as skipped, which is done once for each. */
     private final Set<BareJid> unknownOwners = new HashSet<>();
 
-    Importer(MigrationServices services, MigrationReport report, boolean dryRun) {
+    Importer(MigrationDependencies services, MigrationReport report, boolean dryRun) {
         this.services = services;
         this.report = report;
         this.dryRun = dryRun;

@@ -28,10 +28,10 @@ public final class MigrationCommands implements Capability {
     private static final String REPEAT =
             "Repeat the import afterwards: it keeps what is already imported, and creates no duplicates.";
 
-    private final MigrationServices services;
+    private final MigrationDependencies services;
     private final Semaphore running = new Semaphore(1);
 
-    public MigrationCommands(MigrationServices services) {
+    public MigrationCommands(MigrationDependencies services) {
         this.services = services;
     }
 

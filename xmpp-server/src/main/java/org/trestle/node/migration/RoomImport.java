@@ -38,7 +38,7 @@ final class RoomImport {
     /** The rooms of the input, without their affiliations. */
     private final Map<BareJid, Room> rooms = new HashMap<>();
 
-    RoomImport(MigrationServices node, MigrationReport report, boolean dryRun) {
+    RoomImport(MigrationDependencies node, MigrationReport report, boolean dryRun) {
         this.transfer = node.rooms();
         this.services =
                 RoomServices.all(node.cluster().tables(), node.settings().domainNames());

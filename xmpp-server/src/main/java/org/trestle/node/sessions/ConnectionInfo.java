@@ -4,14 +4,14 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.trestle.xmpp.server.OnlineEndpoint;
+import org.trestle.xmpp.server.ConnectedPeerInfo;
 
 /**
  * A client session or call bridge connection in the cluster.
  *
  * @param jid the full JID of a session, or a call bridge's domain
  * @param node the name of the node that holds the connection
- * @param role {@code session}, {@code away}, {@code active} or {@code stand-by}, see {@link OnlineEndpoint.Role}
+ * @param role {@code session}, {@code away}, {@code active} or {@code stand-by}, see {@link ConnectedPeerInfo.Role}
  * @param details null if that node did not respond
  */
 public record ConnectionInfo(
@@ -22,10 +22,11 @@ public record ConnectionInfo(
 
     /** Returns whether this is a call bridge connection. */
     public boolean isBridge() {
-        return role.equals(roleName(OnlineEndpoint.Role.ACTIVE)) || role.equals(roleName(OnlineEndpoint.Role.STAND_BY));
+        return role.equals(roleName(ConnectedPeerInfo.Role.ACTIVE))
+                || role.equals(roleName(ConnectedPeerInfo.Role.STAND_BY));
     }
 
-    static String roleName(OnlineEndpoint.Role role) {
+    static String roleName(ConnectedPeerInfo.Role role) {
         return switch (role) {
             case SESSION -> "session";
             case AWAY -> "away";
@@ -45,7 +46,7 @@ public record ConnectionInfo(
                 known.since().toString());
     }
 
-    static ConnectionInfo of(String node, OnlineEndpoint online) {
+    static ConnectionInfo of(String node, ConnectedPeerInfo online) {
         return new ConnectionInfo(
                 online.jid(),
                 node,

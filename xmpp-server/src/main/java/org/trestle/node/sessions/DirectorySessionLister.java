@@ -11,7 +11,7 @@ import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.Directory;
 import org.trestle.node.settings.SharedSettings;
-import org.trestle.xmpp.server.OnlineEndpoint;
+import org.trestle.xmpp.server.ConnectedPeerInfo;
 
 /** Lists a node's connections from the replicated session directory, for use when the node does not respond. */
 public record DirectorySessionLister(
@@ -24,7 +24,7 @@ public record DirectorySessionLister(
             for (Binding binding : directory.bindings(account.jid())) {
                 String jid = binding.account() + "/" + binding.resource();
                 if (binding.node().equals(node.id()) && SessionQuery.contains(jid, part)) {
-                    found.add(connection(jid, node, OnlineEndpoint.Role.SESSION));
+                    found.add(connection(jid, node, ConnectedPeerInfo.Role.SESSION));
                 }
             }
         }
@@ -37,7 +37,7 @@ public record DirectorySessionLister(
                     if (attachment.node().equals(node.id())) {
                         boolean active = attachment.equals(attachments.get(0));
                         found.add(connection(
-                                jid, node, active ? OnlineEndpoint.Role.ACTIVE : OnlineEndpoint.Role.STAND_BY));
+                                jid, node, active ? ConnectedPeerInfo.Role.ACTIVE : ConnectedPeerInfo.Role.STAND_BY));
                     }
                 }
             }
@@ -45,7 +45,7 @@ public record DirectorySessionLister(
         return found;
     }
 
-    private static ConnectionInfo connection(String jid, Peer node, OnlineEndpoint.Role role) {
+    private static ConnectionInfo connection(String jid, Peer node, ConnectedPeerInfo.Role role) {
         return new ConnectionInfo(jid, node.name(), ConnectionInfo.roleName(role), null);
     }
 }

@@ -14,7 +14,7 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
-import org.trestle.xmpp.server.OnlineEndpoint;
+import org.trestle.xmpp.server.ConnectedPeerInfo;
 
 /**
  * Queries every node for its connections and refused logins. If a node does not respond, its connections are read from
@@ -32,7 +32,7 @@ public final class SessionQuery {
 
     private final Cluster cluster;
     private final DirectorySessionLister entries;
-    private final Supplier<Stream<OnlineEndpoint>> localConnections;
+    private final Supplier<Stream<ConnectedPeerInfo>> localConnections;
     private final LoginJournal journal;
     private final Executor executor;
 
@@ -46,7 +46,7 @@ public final class SessionQuery {
     public SessionQuery(
             Cluster cluster,
             DirectorySessionLister entries,
-            Supplier<Stream<OnlineEndpoint>> localConnections,
+            Supplier<Stream<ConnectedPeerInfo>> localConnections,
             LoginJournal journal,
             Executor executor) {
         this.cluster = cluster;

@@ -26,8 +26,8 @@ import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.xmpp.XmppControl.ServiceStatus;
 import org.trestle.xmpp.federation.Federation;
 import org.trestle.xmpp.jid.DomainJid;
+import org.trestle.xmpp.server.ConnectedPeerInfo;
 import org.trestle.xmpp.server.DrainProgress;
-import org.trestle.xmpp.server.OnlineEndpoint;
 import org.trestle.xmpp.server.RedirectTargets;
 import org.trestle.xmpp.server.XmppServer;
 import org.trestle.xmpp.stanza.Iq;
@@ -183,7 +183,7 @@ public final class XmppService {
     }
 
     /** Returns the connections on this node. */
-    public Stream<OnlineEndpoint> online() {
+    public Stream<ConnectedPeerInfo> online() {
         XmppServer running = server;
         return running == null ? Stream.empty() : running.online();
     }

@@ -338,10 +338,10 @@ final class ServerCore {
     }
 
     /** Returns the endpoints of this node that have a directory entry. */
-    Stream<OnlineEndpoint> online() {
+    Stream<ConnectedPeerInfo> online() {
         return endpoints.all().stream()
-                .filter(endpoint -> OnlineEndpoint.isInDirectory(endpoint, directory))
-                .map(endpoint -> OnlineEndpoint.of(endpoint, directory));
+                .filter(endpoint -> ConnectedPeerInfo.isInDirectory(endpoint, directory))
+                .map(endpoint -> ConnectedPeerInfo.of(endpoint, directory));
     }
 
     StreamDrainer drainer() {

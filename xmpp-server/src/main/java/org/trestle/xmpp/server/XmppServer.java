@@ -295,7 +295,7 @@ public final class XmppServer {
     }
 
     /** Returns the sessions and component connections of this node, in no particular order. Thread-safe. */
-    public Stream<OnlineEndpoint> online() {
+    public Stream<ConnectedPeerInfo> online() {
         return core.online();
     }
 

@@ -34,7 +34,7 @@ import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.sim.LocalNode;
 import org.trestle.node.settings.SharedSettings;
-import org.trestle.xmpp.server.OnlineEndpoint;
+import org.trestle.xmpp.server.ConnectedPeerInfo;
 
 /**
  * Node "here" queries node "there". A third node, "local", does not respond, so its sessions come from the directory.
@@ -53,7 +53,7 @@ final class SessionQueryTest {
             new DirectorySessionLister(node.directory(), accounts, callBridges, settings);
     private final FakeNodeRpc there = new FakeNodeRpc(Map.of());
 
-    private SessionQuery sessionQuery(NodeId self, NodeRpc rpc, LoginJournal journal, OnlineEndpoint... online) {
+    private SessionQuery sessionQuery(NodeId self, NodeRpc rpc, LoginJournal journal, ConnectedPeerInfo... online) {
         return new SessionQuery(
                 new ThreeNodeCluster(self, rpc), entries, () -> Stream.of(online), journal, Runnable::run);
     }
@@ -62,8 +62,8 @@ final class SessionQueryTest {
         return new LoginJournal(Runnable::run, () -> now);
     }
 
-    private static OnlineEndpoint session(String jid) {
-        return new OnlineEndpoint(jid, OnlineEndpoint.Role.SESSION, "192.0.2.7", true, NOON);
+    private static ConnectedPeerInfo session(String jid) {
+        return new ConnectedPeerInfo(jid, ConnectedPeerInfo.Role.SESSION, "192.0.2.7", true, NOON);
     }
 
     private static <T> T now(java.util.concurrent.CompletionStage<T> stage) {
@@ -120,9 +120,9 @@ final class SessionQueryTest {
 
     @Test
     void limitsResultsButNotTheTotal() {
-        OnlineEndpoint[] crowd = IntStream.range(0, 3 * SessionQuery.MAX_RESULTS)
+        ConnectedPeerInfo[] crowd = IntStream.range(0, 3 * SessionQuery.MAX_RESULTS)
                 .mapToObj(i -> session(String.format(java.util.Locale.ROOT, "u%05d@example.com/a", i)))
-                .toArray(OnlineEndpoint[]::new);
+                .toArray(ConnectedPeerInfo[]::new);
         sessionQuery(THERE, there, journal(1), crowd);
         SessionQuery sessionQuery = sessionQuery(HERE, new FakeNodeRpc(Map.of(THERE, there)), journal(1), crowd);
         SessionPage all = now(sessionQuery.connected("", "", SessionQuery.MAX_RESULTS));
@@ -136,8 +136,8 @@ final class SessionQueryTest {
 
     @Test
     void pagesCoverEveryConnectionOnce() {
-        OnlineEndpoint bridge =
-                new OnlineEndpoint("a.example.com", OnlineEndpoint.Role.ACTIVE, "192.0.2.8", true, NOON);
+        ConnectedPeerInfo bridge =
+                new ConnectedPeerInfo("a.example.com", ConnectedPeerInfo.Role.ACTIVE, "192.0.2.8", true, NOON);
         sessionQuery(THERE, there, journal(1), session("d@example.com/a"), bridge, session("b@example.com/a"));
         SessionQuery query = sessionQuery(
                 HERE, new FakeNodeRpc(Map.of(THERE, there)), journal(1), bridge, session("c@example.com/a"));

@@ -19,9 +19,9 @@ public final class ClusterAlarms implements AlarmTracker.Source {
     private static final Duration SUGGEST_REMOVAL_AFTER = Duration.ofMinutes(15);
 
     private final Cluster cluster;
-    private final StartCommandCache startCommands;
+    private final MemberStartCommands startCommands;
 
-    public ClusterAlarms(Cluster cluster, StartCommandCache startCommands) {
+    public ClusterAlarms(Cluster cluster, MemberStartCommands startCommands) {
         this.startCommands = startCommands;
         this.cluster = cluster;
     }

@@ -124,7 +124,7 @@ public final class JoinRoute implements JsonRoute {
     }
 
     private CompletionStage<HttpAnswer> join(HttpRequest request, Map<String, List<String>> fields) {
-        CaseNumber number = CaseNumber.next(random);
+        SupportReference number = SupportReference.next(random);
         LoginRateLimiter.Attempt attempt = limits.begin(request.peer());
         if (!attempt.tryAcquire(JOIN)) {
             return HttpRoute.now(rateLimited(request, number));
@@ -165,7 +165,8 @@ public final class JoinRoute implements JsonRoute {
         });
     }
 
-    private CompletionStage<HttpAnswer> joinSpace(HttpRequest request, CaseNumber number, Space space, String guest) {
+    private CompletionStage<HttpAnswer> joinSpace(
+            HttpRequest request, SupportReference number, Space space, String guest) {
         return admission.admit(space, guest).thenCompose(result -> {
             if (result instanceof Admitted admitted) {
                 return createGuest(request, number, guest, admitted.jid(), admitted.name(), admitted);
@@ -182,7 +183,7 @@ public final class JoinRoute implements JsonRoute {
     /** @param admitted null for a call on a third-party bridge, which needs no ticket */
     private CompletionStage<HttpAnswer> createGuest(
             HttpRequest request,
-            CaseNumber number,
+            SupportReference number,
             String guest,
             String call,
             String name,
@@ -261,7 +262,7 @@ public final class JoinRoute implements JsonRoute {
      * Logs and refuses a request that exceeds the rate limit. The log is rate limited per statement, so a separate
      * statement keeps a flood of these requests from suppressing the log lines of other refusals.
      */
-    private static HttpAnswer rateLimited(HttpRequest request, CaseNumber number) {
+    private static HttpAnswer rateLimited(HttpRequest request, SupportReference number) {
         LOG.warn(
                 "join case={} peer={} refused: it has asked more often than the rate limit per address allows",
                 number,
@@ -269,12 +270,13 @@ public final class JoinRoute implements JsonRoute {
         return response(number, JoinRejection.TOO_OFTEN);
     }
 
-    private static HttpAnswer refuse(HttpRequest request, CaseNumber number, JoinRejection refusal, String reason) {
+    private static HttpAnswer refuse(
+            HttpRequest request, SupportReference number, JoinRejection refusal, String reason) {
         LOG.warn("join case={} peer={} refused: {}", number, peer(request), reason);
         return response(number, refusal);
     }
 
-    private static HttpAnswer response(CaseNumber number, JoinRejection refusal) {
+    private static HttpAnswer response(SupportReference number, JoinRejection refusal) {
         return JsonResponses.of(refusal.status(), json -> {
             json.writeBooleanField("success", false);
             json.writeStringField("case", number.toString());

@@ -16,7 +16,7 @@ import org.trestle.xmpp.session.ClientSession;
  * @param address the peer's address, without its port
  * @param since when the session or connection began; a resumed session is older than its connection
  */
-public record OnlineEndpoint(String jid, Role role, String address, boolean secured, Instant since) {
+public record ConnectedPeerInfo(String jid, Role role, String address, boolean secured, Instant since) {
 
     /** The state of a session or connection. */
     public enum Role {
@@ -40,8 +40,8 @@ public record OnlineEndpoint(String jid, Role role, String address, boolean secu
                 .anyMatch(attachment -> attachment.connection().equals(endpoint.id()));
     }
 
-    static OnlineEndpoint of(Endpoint endpoint, Directory directory) {
-        return new OnlineEndpoint(
+    static ConnectedPeerInfo of(Endpoint endpoint, Directory directory) {
+        return new ConnectedPeerInfo(
                 endpoint.address().toString(),
                 role(endpoint, directory),
                 endpoint.stream().peer().getHostString(),

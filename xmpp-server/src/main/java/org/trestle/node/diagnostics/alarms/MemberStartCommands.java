@@ -14,7 +14,7 @@ import org.trestle.cluster.api.NodeId;
  * Remembers the command that starts each member. The members may be installed in different ways, and a member cannot be
  * asked once it is down. Thread-safe.
  */
-public final class StartCommandCache {
+public final class MemberStartCommands {
     private static final String SUBJECT = "node.start-command";
 
     private final Cluster cluster;
@@ -25,7 +25,7 @@ public final class StartCommandCache {
     private final Set<NodeId> asked = ConcurrentHashMap.newKeySet();
 
     /** @param own the command that starts this node */
-    public StartCommandCache(Cluster cluster, String own) {
+    public MemberStartCommands(Cluster cluster, String own) {
         this.cluster = cluster;
         this.own = own;
         cluster.rpc()

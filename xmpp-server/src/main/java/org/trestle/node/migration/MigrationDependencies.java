@@ -20,7 +20,7 @@ import org.trestle.xmpp.feature.pubsub.AccountContent;
 import org.trestle.xmpp.feature.roster.RosterTransfer;
 
 /** The parts of a node that an import writes to and an export reads from. */
-public record MigrationServices(
+public record MigrationDependencies(
         Cluster cluster, Accounts accounts, SharedSettings settings, Store store, Timers timers, SecureRandom random) {
 
     AccountTransfer credentials() {
