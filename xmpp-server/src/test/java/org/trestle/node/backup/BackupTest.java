@@ -95,9 +95,6 @@ final class BackupTest {
     void readsFirstReleaseFormat() throws Exception {
         put("users", "alice@x", "key");
         put("callbridges", "cb1", "secret");
-        if (System.getProperty("trestle.golden", "").equals("write")) {
-            Files.write(STORED, backup());
-        }
         BackupReader stored = open(Files.readAllBytes(STORED));
         BackupManifest.Member first = stored.contents().members().get(0);
         assertArrayEquals(
