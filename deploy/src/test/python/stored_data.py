@@ -2,11 +2,13 @@
 
 import asyncio
 import hashlib
+import io
 import os
 import pathlib
 import ssl
 import sys
 
+import aiohttp
 import slixmpp
 
 PLUGINS = ("xep_0030", "xep_0048", "xep_0054", "xep_0060", "xep_0084", "xep_0115", "xep_0163", "xep_0172", "xep_0313", "xep_0363")
@@ -79,6 +81,17 @@ async def bookmarks(client):
     check("bookmarks", [item["id"] for item in native["pubsub"]["items"]], ["room@conference.example"])
 
 
+async def upload(client):
+    # The plugin's own discovery of the service fails in slixmpp 1.8.3 with Python 3.11.
+    disco = client["xep_0030"]
+    for service, _, _ in (await disco.get_items(client.boundjid.domain))["disco_items"]["items"]:
+        if "urn:xmpp:http:upload:0" in (await disco.get_info(service))["disco_info"]["features"]:
+            client["xep_0363"].upload_service = service
+    link = await client["xep_0363"].upload_file("a picture.png", input_file=io.BytesIO(PICTURE))
+    async with aiohttp.ClientSession() as http, http.get(link) as response:
+        check("upload", (response.status, await response.read()), (200, PICTURE))
+
+
 async def archive(author, reader):
     bodies = [f"message {number}" for number in range(7)]
     received = next_event(reader, "message", lambda message: message["body"] == bodies[-1])
@@ -95,6 +108,7 @@ async def main(arguments):
     await vcard(author, reader)
     await bookmarks(author)
     await archive(author, reader)
+    await upload(author)
     await asyncio.gather(author.disconnect(), reader.disconnect())
 
 

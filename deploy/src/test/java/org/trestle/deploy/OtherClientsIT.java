@@ -193,7 +193,9 @@ final class OtherClientsIT {
                         cluster.node(1).directory().resolve("tls/self.crt").toString());
         List<String> output = run(client, "a shared password");
         assertEquals(
-                List.of("pep", "vcard", "avatar", "bookmarks", "archive"), steps(output), String.join("\n", output));
+                List.of("pep", "vcard", "avatar", "bookmarks", "archive", "upload"),
+                steps(output),
+                String.join("\n", output));
     }
 
     @Test
