@@ -355,7 +355,8 @@ final class FederationIT {
     void theOccupantsOfAServerThatIsGoneAreRemoved() throws Exception {
         String room = "ghosts@conference." + DOMAIN;
         site.console("xmpp federation limit queue-seconds 2");
-        site.readTimeout = Await.TIMEOUT;
+        // The removal can take two scans of the rooms, which are 30 s apart.
+        site.readTimeout = Await.TIMEOUT.multipliedBy(2);
         try (RawClient alice = site.localUser(site.consoleNode, "alice", DOMAIN);
                 RawClient bob = site.remoteUser("bob", "prosody.example")) {
             alice.write("<presence to='" + room + "/alice'/>");
