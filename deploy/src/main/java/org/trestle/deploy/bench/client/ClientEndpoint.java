@@ -14,7 +14,7 @@ public record ClientEndpoint(InetSocketAddress address, String domain, boolean w
     /** Returns the STARTTLS endpoint of each node. */
     public static List<ClientEndpoint> tcp(XmppBenchmarkServer server) {
         return server.clientsOfAll().stream()
-                .map(address -> new ClientEndpoint(address, server.settings().domain(), false))
+                .map(address -> new ClientEndpoint(address, server.domain(), false))
                 .toList();
     }
 
@@ -23,7 +23,7 @@ public record ClientEndpoint(InetSocketAddress address, String domain, boolean w
         int port = server.webSockets().getPort();
         return server.clientsOfAll().stream()
                 .map(node -> new InetSocketAddress(node.getAddress(), port))
-                .map(address -> new ClientEndpoint(address, server.settings().domain(), true))
+                .map(address -> new ClientEndpoint(address, server.domain(), true))
                 .toList();
     }
 }

@@ -37,7 +37,7 @@ public record ServerSettings(boolean singleAddress, Archives archives, int site)
         return "127.0." + site + "." + (node + 1);
     }
 
-    /** Returns the domain. That of a federating server is its IP address, so that no server needs DNS. */
+    /** Returns the domain. That of a federating peer is its IP address, so that it needs no DNS. */
     public String domain() {
         return federates() ? host(0) : XmppBenchmarkServer.DOMAIN;
     }

@@ -81,6 +81,16 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
     }
 
     @Override
+    public String domain() {
+        return domainOf(settings);
+    }
+
+    /** Trestle does not accept an IP address as its domain, but it can be given the address of a remote domain. */
+    private static String domainOf(ServerSettings server) {
+        return server.federates() ? "site" + server.site() + ".test" : DOMAIN;
+    }
+
+    @Override
     public String version() {
         return "0.1, Java " + Runtime.version().feature();
     }
@@ -90,7 +100,7 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
         ServerProcess.recreateDirectory(directory);
         rostersCreated = false;
         startAgain();
-        runCommand(0, "", "domain", settings.domain());
+        runCommand(0, "", "domain", domain());
         if (nodes.size() > 1) {
             runCommand(0, "", "cluster", "initialize");
         }
@@ -103,7 +113,7 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
         }
         StringBuilder users = new StringBuilder();
         for (String account : settings.accounts()) {
-            users.append("%s@%s,%s%n".formatted(account, settings.domain(), PASSWORD));
+            users.append("%s@%s,%s%n".formatted(account, domain(), PASSWORD));
         }
         Path csv = directory.resolve("users.csv");
         Files.writeString(csv, users);
@@ -115,9 +125,9 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
             runCommand(0, "", "archive", "off");
         }
         if (settings.federates()) {
-            String remote = settings.remote().domain();
+            ServerSettings remote = settings.remote();
             runCommand(0, "", "federation", "mode", "allow-list");
-            runCommand(0, "", "federation", "allow", remote, "--route", remote, "--any-certificate");
+            runCommand(0, "", "federation", "allow", domainOf(remote), "--route", remote.host(0), "--any-certificate");
             for (String limit : List.of("rate-kib", "total-rate-kib", "stored-mib", "total-stored-mib")) {
                 runCommand(0, "", "federation", "limit", limit, UNLIMITED);
             }

@@ -21,6 +21,11 @@ public interface XmppBenchmarkServer extends BenchmarkServer {
 
     ServerSettings settings();
 
+    /** Returns the domain of the accounts. */
+    default String domain() {
+        return settings().domain();
+    }
+
     /** Stops the server gracefully and keeps its data. */
     void shutDown() throws IOException;
 
