@@ -84,7 +84,7 @@ final class CredentialSnapshotTest {
         CredentialSnapshot snapshot = keys(SIX.retired(NOW), SEVEN);
         CredentialRefusal refusal = refusal(snapshot, issue(SIX, Duration.ofHours(1)), NOW);
         assertEquals(CredentialRefusalCause.OLD_KEY, refusal.cause());
-        assertTrue((refusal.message()).contains("epoch 6 of 7"));
+        assertTrue((refusal.message()).contains("epoch 6, which is retired"));
         assertFalse((refusal.message()).contains("sixth"));
     }
 

@@ -67,7 +67,7 @@ final class SnapshotCredentialsTest {
                 key(issued.username(), issued.password()), key(known.keys().get(0)));
         RelayCredentials.RetiredKey retired = known.retired().get(0);
         assertEquals(RelayRefusal.RETIRED_KEY, retired.reason());
-        assertTrue(retired.detail().contains("epoch 1 of 2"), retired.detail());
+        assertTrue(retired.detail().contains("epoch 1, which is retired"), retired.detail());
     }
 
     @Test
