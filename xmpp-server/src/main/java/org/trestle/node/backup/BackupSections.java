@@ -34,7 +34,7 @@ final class BackupSections {
 
     /**
      * Returns a filter that excludes temporary rooms, and the accounts and rooms that were created after the tables were
-     * captured. Whoever takes such a name after a restore must not inherit their data.
+     * captured. A user who takes such a name after a restore must not inherit their data.
      */
     static Predicate<String> savedOwners(TablesImage saved, Tables current) {
         Set<String> rooms = new HashSet<>();

@@ -8,7 +8,7 @@ import java.util.stream.Collectors;
 import org.trestle.net.ServerTrust;
 import org.trestle.node.shell.ConsoleException;
 
-/** Reads the CA certificates with which a command is told to verify a server. */
+/** Reads the CA certificates that an operator passes to a command for verifying a server. */
 public final class CaBundle {
     private static final int MAX_CHARS = 256 * 1024;
     private static final Pattern CERTIFICATE =

@@ -316,7 +316,7 @@ final class StoreWorker {
             LOG.debug("a task of the store failed", cause);
             failure = unavailable("the store cannot be read: " + Failures.describe(cause));
         }
-        publishHealth(); // Whoever receives the result also sees the state that the task has left.
+        publishHealth(); // The receiver of the result also sees the state that the task has left.
         if (failure == null) {
             task.result.complete(value);
         } else {

@@ -18,9 +18,9 @@ public final class InboundLimiter {
     /** A peer may send this many seconds' worth of its rate at once. */
     private static final int BURST_SECONDS = 4;
 
-    private record Usage(TokenBucket rate, TokenBucket stored) {
+    private record Usage(ByteRateMeter rate, ByteRateMeter stored) {
         Usage(long now) {
-            this(new TokenBucket(Duration.ofSeconds(BURST_SECONDS), now), new TokenBucket(Duration.ofDays(1), now));
+            this(new ByteRateMeter(Duration.ofSeconds(BURST_SECONDS), now), new ByteRateMeter(Duration.ofDays(1), now));
         }
     }
 
@@ -49,7 +49,7 @@ public final class InboundLimiter {
 
     /** Charges received bytes, and returns how long to stop reading from the peer, in nanoseconds. */
     long received(String domain, int bytes, long now) {
-        TokenBucket own = usage(domain, now).rate();
+        ByteRateMeter own = usage(domain, now).rate();
         FederationPolicy current = policy.get();
         long delay = Math.max(
                 own.delayNanos(bytes, ((long) current.limit(FederationLimit.RATE_KIB) << 10) * BURST_SECONDS, now),
@@ -65,7 +65,7 @@ public final class InboundLimiter {
 
     /** Charges bytes that may be stored, or returns false if they exceed a quota. */
     boolean admitsStored(String domain, int bytes, long now) {
-        TokenBucket own = usage(domain, now).stored();
+        ByteRateMeter own = usage(domain, now).stored();
         FederationPolicy current = policy.get();
         if (own.delayNanos(bytes, (long) current.limit(FederationLimit.STORED_MIB) << 20, now) > 0
                 || total.stored().delayNanos(bytes, (long) current.limit(FederationLimit.TOTAL_STORED_MIB) << 20, now)

@@ -3,12 +3,12 @@ package org.trestle.xmpp.federation.session;
 import java.time.Duration;
 
 /** Limits a rate in bytes. The capacity is one period's worth, and the rate may change between calls. Not thread-safe. */
-final class TokenBucket {
+final class ByteRateMeter {
     private final long periodNanos;
     private double used;
     private long updatedNanos;
 
-    TokenBucket(Duration period, long nowNanos) {
+    ByteRateMeter(Duration period, long nowNanos) {
         this.periodNanos = period.toNanos();
         this.updatedNanos = nowNanos;
     }
