@@ -61,7 +61,7 @@ public final class SeaweedFs implements AutoCloseable {
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve("log").toFile())
                 .start();
-        createBucket(ports[4]);
+        createBucket(ports[0], ports[4]);
     }
 
     private static int[] freePorts(int count) throws IOException {
@@ -77,10 +77,12 @@ public final class SeaweedFs implements AutoCloseable {
     }
 
     /** Waits for the server. A bucket is a directory of its filer, which creates directories for the files in them. */
-    private void createBucket(int filerPort) throws IOException {
+    private void createBucket(int masterPort, int filerPort) throws IOException {
         long end = System.nanoTime() + TimeUnit.MINUTES.toNanos(2);
         while (status("PUT", "http://127.0.0.1:" + filerPort + "/buckets/" + BUCKET + "/README") != 201
-                || status("GET", url()) != 403) {
+                || status("GET", url()) != 403
+                // A new master creates no volumes for about 15 s, and writes that wait for one can time out.
+                || status("GET", "http://127.0.0.1:" + masterPort + "/dir/assign?collection=" + BUCKET) != 200) {
             if (!process.isAlive() || System.nanoTime() > end) {
                 close();
                 throw new IOException("SeaweedFS did not start:\n" + Files.readString(directory.resolve("log")));
