@@ -64,6 +64,8 @@ final class DescriptorsIT {
         TestClient alice = closing.add(TestClient.login(node, "alice", "alice's", "a"));
         TestClient bob = closing.add(TestClient.login(node, "bob", "bob's", "b"));
         exchange(alice, bob, "before");
+        // The first archived message makes the store create its files in the background. This read waits for that.
+        node.command("xmpp", "store", "usage", alice.bare().toString());
         int enough = LIMIT - descriptors() + BEYOND;
         List<Socket> silent = new ArrayList<>();
         for (int i = 0; i < enough; i++) {
