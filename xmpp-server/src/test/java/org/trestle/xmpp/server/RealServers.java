@@ -67,6 +67,7 @@ abstract class RealServers {
     void start() throws Exception {
         loops = Transports.group(2, "xmpp-test");
         cluster = new TestCluster(size());
+        cluster.serverLoops.add(loops);
         for (TestCluster.Node node : cluster.nodes) {
             servers.add(open(node, 0));
         }
