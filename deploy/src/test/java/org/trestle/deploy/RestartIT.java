@@ -6,13 +6,16 @@ import static org.junit.jupiter.api.Assertions.assertTrue;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
-import org.jivesoftware.smackx.ping.PingManager;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.MethodOrderer;
@@ -77,9 +80,7 @@ final class RestartIT {
             // The last node serves until its lease expires but cannot commit anything, so it does not acknowledge
             // Alice's message.
             alice.messageWithId("bob@trestle.test", "taken over");
-            assertTrue(
-                    PingManager.getInstanceFor(alice.connection()).pingMyServer(),
-                    "the node has received the message before the ping");
+            awaitUncommittedStanza(cluster.node(3));
             cluster.node(3).stop();
             assertTrue(
                     Files.exists(cluster.node(3).directory().resolve("cluster/held")), "the message is saved on disk");
@@ -97,6 +98,21 @@ final class RestartIT {
                     () -> "bob has received the message: " + bob.ids(),
                     () -> bob.ids().contains("taken over"));
         }
+    }
+
+    /** A ping cannot show that a message has arrived, because it waits until the message is archived. */
+    private static void awaitUncommittedStanza(NodeProcess node) {
+        HttpClient http = HttpClient.newHttpClient();
+        HttpRequest metrics = HttpRequest.newBuilder(
+                        URI.create("http://" + node.address() + ":" + node.sharedPort() + "/metrics"))
+                .build();
+        Await.untilTrue(
+                Await.TIMEOUT,
+                () -> node + " holds a stanza that awaits its commit",
+                () -> http.sendAsync(metrics, HttpResponse.BodyHandlers.ofLines())
+                        .join()
+                        .body()
+                        .anyMatch(line -> line.matches("budget_used\\{.*routing.*} [1-9].*")));
     }
 
     @Test
