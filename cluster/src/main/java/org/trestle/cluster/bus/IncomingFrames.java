@@ -40,7 +40,7 @@ final class IncomingFrames {
         /** Whether an acknowledgement is due although no new frame was accepted. */
         volatile boolean ackDue;
 
-        volatile long lastAcknowledged;
+        long lastAcknowledged;
         int bytes;
 
         Lane(long sender, long receiver) {
@@ -102,24 +102,11 @@ final class IncomingFrames {
         } finally {
             lane.busy.set(false);
         }
-        if (tag.urgent() && next) {
-            acknowledgeOnly(lane, tag);
-        } else if (overThreshold || tag.urgent()) {
+        if (overThreshold || tag.urgent()) {
             acknowledge();
         }
         scheduleAck();
         return next;
-    }
-
-    /**
-     * Acknowledges an urgent frame without reporting on the other lanes, whose acknowledgements would wake event loops of
-     * the sender that are not waiting for them. The sender ignores an acknowledgement that a later one has overtaken.
-     */
-    private void acknowledgeOnly(Lane lane, FrameHeader tag) {
-        ByteBuf ack = ByteBufAllocator.DEFAULT.buffer(FrameHeader.LENGTH);
-        new FrameHeader(lane.sender, lane.receiver, tag.lane(), tag.number(), false).write(ack);
-        lane.lastAcknowledged = tag.number();
-        answer.accept(ack);
     }
 
     private Lane lane(FrameHeader tag) {
