@@ -126,7 +126,7 @@ final class CommandCodec {
             StateEncoding.text(out, StateLimits.text("the table's name", op.table(), StateLimits.TABLE_BYTES));
             StateEncoding.text(out, StateLimits.text("the key", op.key(), StateLimits.KEY_BYTES));
             if (op.expected() < Change.ANY) {
-                throw new IllegalArgumentException("no row has the version " + op.expected());
+                throw new IllegalArgumentException("the expected row version is invalid: " + op.expected());
             }
             // Stored as version + 1, so that ANY becomes 0 and needs no sign.
             StateEncoding.number(out, op.expected() + 1);

@@ -28,6 +28,7 @@ final class IcmpErrorQueue {
     private static final int ORIGIN_ICMP6 = 3;
 
     // One block of memory holds a struct msghdr, a sockaddr, the control messages, a struct iovec and its data.
+    // The following constants are the byte offsets and sizes of those parts. NAME is the offset of the sockaddr.
     private static final int NAME = 64;
     private static final int NAME_BYTES = 28;
     private static final int CONTROL = 96;

@@ -85,8 +85,8 @@ record StoreReport(boolean available, boolean admits, List<MemberStore> members)
             return "not in use until all members run this version";
         }
         long complete = members.stream().filter(MemberStore::isComplete).count();
-        return (admits ? "accepts data; " : "refuses new data, because too few members have room; ") + complete + " of "
-                + members.size() + " copies complete";
+        return (admits ? "accepts data; " : "refuses new data, because too few members have free space; ") + complete
+                + " of " + members.size() + " copies complete";
     }
 
     private static String line(MemberStore member) {

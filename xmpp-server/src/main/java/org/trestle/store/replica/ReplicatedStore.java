@@ -85,7 +85,7 @@ public final class ReplicatedStore implements Store, AutoCloseable {
         return tier.query(query, this::queryCopies);
     }
 
-    /** Sets the tier that holds the records which the nodes have evicted. */
+    /** Sets the external database that holds the archive records which were removed from the nodes' disks. */
     public void useTier(ArchiveTier external) {
         tier = external;
     }

@@ -20,7 +20,7 @@ public final class Availability {
     /** Marks a session that is not available, so its priority byte has no meaning. */
     private static final int UNAVAILABLE = 2;
 
-    /** The index of the byte that holds the length of the interests. */
+    /** The index of the byte that holds the length of the session's encoded PEP notification filter. */
     private static final int INTERESTS = 2;
 
     private static final int MAX_INTEREST_BYTES = 255;

@@ -33,8 +33,8 @@ public final class EdgeAwareRelays implements ExternalServices {
     /**
      * The sources of TURN servers.
      *
-     * @param inside the servers for inside clients, apart from the edges
-     * @param external the servers for outside clients, apart from the edges
+     * @param inside supplies the servers for inside clients, not including the relays of the edges
+     * @param external supplies the servers for outside clients, not including the relays of the edges
      */
     public record Parts(
             ExternalServices inside,

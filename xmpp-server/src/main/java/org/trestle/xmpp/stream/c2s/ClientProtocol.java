@@ -203,7 +203,7 @@ final class ClientProtocol implements Protocol {
         if (session == null) {
             throw new IllegalStateException("a bound stream has no session");
         }
-        // Stanzas bypass the features, so that their cost does not depend on the number of features.
+        // Stanzas are not offered to the stream features, so their cost does not grow with the number of features.
         if (!child.tag().namespace().equals(Namespaces.CLIENT)
                 && (negotiate(child) || session.nonza(child.element()))) {
             return;

@@ -265,9 +265,9 @@ public final class LiveRoom {
     }
 
     /**
-     * Returns the key suffixes of the old history rows to delete together with the next message, so that the history
-     * keeps its configured length. It returns at most two. Successive calls rotate through the excess rows, so that
-     * messages which are in flight at the same time do not all delete the same row.
+     * Selects at most two history rows that exceed the configured length, and returns their key suffixes. The commit
+     * that stores the next message deletes them. Each call selects different rows in turn, so that messages which are
+     * in flight at the same time do not all delete the same row.
      */
     public List<String> surplus(int maxMessages) {
         synchronized (historyKeys) {
