@@ -259,8 +259,6 @@ public final class UploadRoute implements HttpRoute, AutoCloseable {
 
     @Override
     public void close() {
-        context.diskExecutor().shutdownNow();
-        context.commitExecutor().shutdownNow();
-        context.readExecutor().shutdownNow();
+        BlockingCalls.stop(context.diskExecutor(), context.commitExecutor(), context.readExecutor());
     }
 }

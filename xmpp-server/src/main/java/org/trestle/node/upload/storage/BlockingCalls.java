@@ -19,6 +19,7 @@ import org.trestle.cluster.api.Failures;
 /** Connects the blocking code of this package with event loops and with the cluster's asynchronous interfaces. */
 public final class BlockingCalls {
     private static final Duration TIMEOUT = Duration.ofSeconds(60);
+    private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
     private static final int MAX_QUEUED_TASKS = 10_000;
 
     private BlockingCalls() {}
@@ -34,6 +35,24 @@ public final class BlockingCalls {
                 new DefaultThreadFactory(name, true));
         executor.allowCoreThreadTimeOut(true);
         return executor;
+    }
+
+    /**
+     * Interrupts the tasks of the executors and waits briefly until they have ended, so that no task writes to the data
+     * directory after the node has released it.
+     */
+    public static void stop(ExecutorService... executors) {
+        for (ExecutorService executor : executors) {
+            executor.shutdownNow();
+        }
+        long deadline = System.nanoTime() + STOP_TIMEOUT.toNanos();
+        try {
+            for (ExecutorService executor : executors) {
+                executor.awaitTermination(deadline - System.nanoTime(), TimeUnit.NANOSECONDS);
+            }
+        } catch (InterruptedException interrupted) {
+            Thread.currentThread().interrupt();
+        }
     }
 
     /** Runs a blocking task. The stage also fails if the executor refuses the task. */

@@ -163,7 +163,7 @@ public final class PeerBlobs implements AutoCloseable {
 
     @Override
     public void close() {
-        executor.shutdownNow();
+        BlockingCalls.stop(executor);
         discard(each -> true);
     }
 }

@@ -191,6 +191,6 @@ public final class UploadMaintenance implements AutoCloseable {
     @Override
     public void close() {
         subscriptions.forEach(Subscription::close);
-        executor.shutdownNow();
+        BlockingCalls.stop(executor);
     }
 }
