@@ -142,7 +142,9 @@ final class SessionMigration implements RemoteResumption {
                 .whenComplete((restore, failed) -> session.onLoop(() -> {
                     incoming.remove(session.id());
                     endpoints.setExpected(session.id(), false);
-                    result.complete(restore == null ? failed(session, failed) : restored(session, restore));
+                    ResumeResult outcome = restore == null ? failed(session, failed) : restored(session, restore);
+                    sessions.sessionContext().failover().releaseBuffered(knownBinding);
+                    result.complete(outcome);
                 }));
         return result;
     }
@@ -248,7 +250,7 @@ final class SessionMigration implements RemoteResumption {
         if (now != null) {
             boolean isRecovered = endpoints.get(after.session()) != null;
             sessions.register(now.session);
-            sessions.sessionContext().failover().sessionArrived(after);
+            sessions.sessionContext().failover().releaseBuffered(after);
             replicator.fetch(before.node(), after.session()).whenComplete((replica, failed) -> {
                 if (failed != null) {
                     now.replica.completeExceptionally(failed);

@@ -13,8 +13,11 @@ public interface FailoverRouting {
      */
     void routeWhenServing(String session, Stanza stanza, String sender, int number);
 
-    /** Reports that a migrating session is now registered on this node. */
-    void sessionArrived(Binding here);
+    /**
+     * Routes the stanzas that were buffered for a migrating session. Called when the session has been registered on
+     * this node, and when its migration has failed.
+     */
+    void releaseBuffered(Binding session);
 
     /** Returns the senders whose available presence the session has received. */
     Set<PresenceSender> presenceSenders(ClientSession session);

@@ -15,13 +15,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stream.StreamError;
+import org.trestle.xmpp.stream.c2s.ResumeResult;
 
 /** Resumable sessions survive the drain and the shutdown of their node. */
 final class HandoverTest extends ReplicatedClusterFixture {
@@ -107,6 +111,33 @@ final class HandoverTest extends ReplicatedClusterFixture {
         resumed.expectMessage("after");
         resumed.expectNothing();
         bob.expectNothing();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void messagesAreNotBouncedWhileTheNewNodeHasNotAppliedTheMoveYet(int senderNode) throws Exception {
+        String id = enabled(alice);
+        alice.breakConnection();
+        Peer carol = cluster.node(senderNode).client("carol", "c");
+        TestCluster.Node destination = cluster.node(1);
+        cluster.log().stall(destination.id);
+        Peer resumed = new Peer(cluster.loop(), BareJid.of("alice@" + TestCluster.DOMAIN));
+        CompletableFuture<ResumeResult> resumption = alice.resuming(destination, resumed, id, 0);
+        until(() -> cluster.log().held(destination.id) == 1);
+        Runnable applyAtDestination = cluster.log().commitBeforeSubmitterApplies(destination.id);
+        cluster.settle();
+
+        carol.chat(alice.jid, "first");
+        carol.chat(alice.jid, "second");
+        carol.chat(alice.jid, "third");
+        cluster.settle();
+        applyAtDestination.run();
+        until(resumption::isDone);
+
+        carol.expectNothing();
+        resumed.expectMessage("first");
+        resumed.expectMessage("second");
+        resumed.expectMessage("third");
     }
 
     @Test

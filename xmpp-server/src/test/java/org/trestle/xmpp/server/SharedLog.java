@@ -1,5 +1,7 @@
 package org.trestle.xmpp.server;
 
+import static org.junit.jupiter.api.Assertions.assertEquals;
+
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -118,6 +120,31 @@ final class SharedLog {
             for (Held each : stalled.remove(node)) {
                 end(node).submit(each.command).thenAccept(each.result::complete);
             }
+        }
+    }
+
+    /**
+     * Commits the only waiting command of a stalled node. The other nodes apply it at once, as a leader does before its
+     * followers. The stalled node applies it and receives the result when the returned task runs.
+     */
+    Runnable commitBeforeSubmitterApplies(NodeId node) {
+        synchronized (lock) {
+            List<Held> waitingCommands = stalled.remove(node);
+            assertEquals(1, waitingCommands.size());
+            Held held = waitingCommands.get(0);
+            lagging.add(node);
+            NodeId other = states.keySet().stream()
+                    .filter(each -> !each.equals(node))
+                    .findFirst()
+                    .orElseThrow();
+            end(other).submit(held.command);
+            return () -> {
+                synchronized (lock) {
+                    lagging.remove(node);
+                    held.result.complete(catchUp(node));
+                    complete();
+                }
+            };
         }
     }
 

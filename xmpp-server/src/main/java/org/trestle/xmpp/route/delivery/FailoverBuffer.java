@@ -68,14 +68,15 @@ public final class FailoverBuffer implements Directory.Listener {
      * Buffers a stanza for a session that is failing over. Returns false if the buffer has no room, or if the session
      * can receive stanzas now. In the second case, any stanzas that were buffered for it earlier are released first.
      *
-     * @param missing whether the directory places the session on this node although the session is not registered here
+     * @param mayBeArriving whether the stanza was routed to this node although the session is not registered here. The
+     *     stanza is then buffered if the session is migrating to this node.
      */
-    boolean buffer(Binding to, RecipientMode recipient, Envelope envelope, boolean missing) {
+    boolean buffer(Binding to, RecipientMode recipient, Envelope envelope, boolean mayBeArriving) {
         if (bus.hasPendingReturns()) {
             bus.returnFramesNow(); // Stanzas that the bus returns as undelivered are older than this one, so they
             // must be handled first.
         }
-        boolean mustWait = to.waiting() || (missing && isIncoming.test(to.session()));
+        boolean mustWait = to.waiting() || (mayBeArriving && isIncoming.test(to.session()));
         if (!mustWait && buffersByLoop.isEmpty()) {
             return false;
         }
@@ -124,7 +125,7 @@ public final class FailoverBuffer implements Directory.Listener {
         Binding now = directory.binding(read.account(), read.resource());
         return now != null
                 && now.session().equals(read.session())
-                && (now.waiting() || isIncoming.test(read.session()));
+                && (now.waiting() || (now.node().equals(read.node()) && isIncoming.test(read.session())));
     }
 
     /** Releases the stanzas for a session. Must be called on {@code loop}. */
@@ -153,17 +154,13 @@ public final class FailoverBuffer implements Directory.Listener {
         }
     }
 
-    private void releaseAll(Binding of) {
+    /** Releases the stanzas that any event loop has buffered for a session. Thread-safe. */
+    void releaseAll(Binding of) {
         buffersByLoop.forEach((loop, loopBuffer) -> {
             if (loopBuffer.bySession.containsKey(of.session())) {
                 loop.execute(() -> release(loop, of));
             }
         });
-    }
-
-    /** Releases the stanzas for a migrating session that is now registered here. Thread-safe. */
-    void onSessionArrived(Binding here) {
-        releaseAll(here);
     }
 
     @Override

@@ -40,8 +40,8 @@ public final class FailoverRouter implements FailoverRouting {
     }
 
     @Override
-    public void sessionArrived(Binding here) {
-        failoverBuffer.onSessionArrived(here);
+    public void releaseBuffered(Binding session) {
+        failoverBuffer.releaseAll(session);
     }
 
     @Override

@@ -74,7 +74,10 @@ public final class StanzaDispatcher {
     public boolean deliverTo(Binding session, RecipientMode recipient, Envelope envelope) {
         boolean isLocal = isLocal(session.node());
         Endpoint here = isLocal ? endpoints.get(session.session()) : null;
-        if (failoverBuffer.buffer(session, recipient, envelope, isLocal && here == null)) {
+        // Another node may apply the move of a session to this node before this node does. Sending its stanza to the
+        // previous node would pass it back and forth until the hop limit bounces it.
+        boolean mayBeArriving = isLocal ? here == null : envelope.source() instanceof RemoteSource;
+        if (failoverBuffer.buffer(session, recipient, envelope, mayBeArriving)) {
             return true;
         }
         if (isLocal && here == null) {
