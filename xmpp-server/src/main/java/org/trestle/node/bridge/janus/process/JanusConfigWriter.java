@@ -91,6 +91,11 @@ public final class JanusConfigWriter {
                 "--config=" + directory.resolve("janus.jcfg"));
     }
 
+    /** Returns the directory of the configuration files, which only the bridge's user can read. */
+    Path directory() {
+        return directory;
+    }
+
     /** Janus loads every module in a folder, so each folder contains a link to just one. */
     private Path linkModule(String folder, Path module) throws IOException {
         Path modules = Files.createDirectories(directory.resolve(folder));

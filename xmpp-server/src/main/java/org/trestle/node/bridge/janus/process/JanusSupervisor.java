@@ -106,6 +106,8 @@ public final class JanusSupervisor implements AutoCloseable {
             InetSocketAddress control = freeLoopbackPort();
             String secret = UUID.randomUUID().toString();
             ProcessBuilder builder = new ProcessBuilder(config.write(control, secret)).redirectErrorStream(true);
+            // Janus enables core dumps, which contain the keys of its calls, and writes them to its working directory.
+            builder.directory(config.directory().toFile());
             builder.environment().clear(); // With http_proxy set, Janus would ask a proxy for its TURN credentials.
             Process started = builder.start();
             process = janus = started;
