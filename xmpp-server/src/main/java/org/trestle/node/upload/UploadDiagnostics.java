@@ -12,6 +12,8 @@ import org.trestle.node.upload.storage.UploadMaintenance;
 
 /** Reports the problems of uploads on this node, as alarms and as findings of the doctor. */
 public final class UploadDiagnostics implements AlarmTracker.Source {
+    private static final Pattern IP_ADDRESS_ORIGIN = Pattern.compile("https://([\\d.]+|\\[.+])(:\\d+)?");
+
     private final String node;
     private final UploadService uploads;
 
@@ -87,6 +89,21 @@ public final class UploadDiagnostics implements AlarmTracker.Source {
                             + "), so they fail while that node is down",
                     "set a name that leads to all nodes with \"xmpp upload url https://<name>:<port>\""));
         }
+        if (isAddressRefused()) {
+            findings.add(new Finding(
+                    Finding.Layer.NAMES,
+                    Set.of(),
+                    "clients have asked to upload files, but none has arrived; the upload links contain an IP address ("
+                            + uploads.origin() + "), which clients refuse unless the certificate names it",
+                    "set a name that is in the certificate with \"xmpp upload url https://<name>:<port>\""));
+        }
         return findings;
+    }
+
+    /** Returns whether the links name an IP address, and clients have requested upload slots without using any of them. */
+    private boolean isAddressRefused() {
+        return IP_ADDRESS_ORIGIN.matcher(String.valueOf(uploads.origin())).matches()
+                && uploads.store.totals().files() > 0
+                && uploads.store.all().allMatch(upload -> upload.stored() == null);
     }
 }

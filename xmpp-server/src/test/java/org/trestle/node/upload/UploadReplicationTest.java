@@ -20,6 +20,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
+import java.util.function.Predicate;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -31,6 +32,7 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.net.http.HttpLimits;
 import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.store.GuardedMembership;
+import org.trestle.node.upload.catalog.UploadPolicy;
 import org.trestle.node.upload.catalog.UploadRecord;
 import org.trestle.node.upload.catalog.UploadSettingsStore;
 import org.trestle.node.upload.catalog.UploadStore;
@@ -122,6 +124,24 @@ final class UploadReplicationTest {
                 .contains("only copy of 1 uploaded file"));
         cluster.nodes.forEach(each -> each.member.level = Cluster.RESOURCE_LIMITS);
         cluster.await("another member has a copy", () -> node.service.soleCopies(node.member.self()) == 0);
+    }
+
+    @Test
+    void theDoctorSuspectsAnIpAddressInTheLinksUntilAFileArrives() throws Exception {
+        UploadCluster.Node node = cluster.node(0);
+        FileServices.Slot slot = node.slot(ALICE, "a", CONTENT.length, null);
+        Predicate<String> isReportedFor = origin -> {
+            node.service.settings.save(UploadPolicy.DEFAULT.withUrl(origin));
+            return new UploadDiagnostics("node", node.service)
+                    .findings()
+                    .toString()
+                    .contains("the upload links contain an IP address");
+        };
+        assertTrue(isReportedFor.test("https://192.0.2.1:8443"));
+        assertTrue(isReportedFor.test("https://[2001:db8::1]"));
+        assertFalse(isReportedFor.test("https://files.example.com"));
+        assertEquals(201, node.put(slot, CONTENT));
+        assertFalse(isReportedFor.test("https://192.0.2.1:8443"));
     }
 
     @Test
