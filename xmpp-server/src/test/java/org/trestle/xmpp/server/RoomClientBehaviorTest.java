@@ -71,6 +71,41 @@ final class RoomClientBehaviorTest {
         return Element.of("query", MUC + "#admin").child(item).build();
     }
 
+    private void createLockedRoom() throws Exception {
+        enter(alice, "alice").expectPresence(Presence.Type.AVAILABLE, in("alice"));
+        subject(alice);
+    }
+
+    @Test
+    void theFirstMessageOfTheOwnerUnlocksARoomThatWasNeverConfigured() throws Exception {
+        createLockedRoom();
+        sendGroupchat(alice, Payload.of(Element.of("composing", STATES).build()))
+                .expect();
+        sendGroupchat(bob, Peer.body("from a stranger")).expect();
+        enter(bob, "bob").expectPresence(Presence.Type.ERROR, in("bob"));
+
+        sendGroupchat(alice, Peer.body("first"));
+        sendGroupchat(alice, Peer.body("second"));
+        alice.expectMessage("first");
+        alice.expectMessage("second");
+        enter(bob, "bob").expectPresence(Presence.Type.AVAILABLE, in("alice"));
+        bob.expectPresence(Presence.Type.AVAILABLE, in("bob"));
+        bob.expectMessage("first");
+        bob.expectMessage("second");
+    }
+
+    @Test
+    void anInvitationUnlocksARoomThatWasNeverConfigured() throws Exception {
+        createLockedRoom();
+        Element invite = Element.of("invite", MUC + "#user")
+                .attribute("to", bob.jid.toString())
+                .build();
+        Element x = Element.of("x", MUC + "#user").child(invite).build();
+        alice.send(new Message(Message.Type.NORMAL, Jid.of(ROOM), null, null, null, Payload.of(x)));
+        assertEquals(Jid.of(ROOM), bob.expect().from());
+        enter(bob, "bob").expectPresence(Presence.Type.AVAILABLE, in("alice"));
+    }
+
     @Test
     void historyOmitsChatStates() throws Exception {
         joinAll(alice, bob, carol);

@@ -81,6 +81,7 @@ public record Room(
         return affiliation != Affiliation.OUTCAST && (!config.membersOnly() || affiliation.atLeast(Affiliation.MEMBER));
     }
 
+    /** Returns this room with the given configuration. A configured room is unlocked. */
     public Room with(RoomConfig other) {
         return new Room(other, privacy, affiliations, false, salt, subject, version, archived);
     }

@@ -54,6 +54,34 @@ final class RoomMessageHandler {
     }
 
     /**
+     * Returns whether a message unlocks its room. Some clients, such as Dino, never submit the initial configuration
+     * (XEP-0045 10.1). An owner who writes in a locked room or invites a user to it therefore accepts the defaults.
+     */
+    static boolean unlocks(LiveRoom live, Message message) {
+        Room room = live.room();
+        if (room == null || !room.locked()) {
+            return false;
+        }
+        Element x = message.child("x", MucElements.USER);
+        boolean usesRoom = message.type() == Message.Type.GROUPCHAT
+                ? belongsInHistory(message.content())
+                : x != null && x.child("invite", MucElements.USER) != null;
+        return usesRoom && room.affiliation(RoomStanzaDispatcher.from(message)) == Affiliation.OWNER;
+    }
+
+    /** Returns the change that unlocks a room, or null if the message does not {@linkplain #unlocks unlock} it. */
+    @Nullable
+    Change unlock(LiveRoom live, Message message) throws RoomException {
+        if (!unlocks(live, message)) {
+            return null;
+        }
+        Room room = RoomPresenceHandler.room(live);
+        Change.Builder change = Change.of();
+        store.put(change, live, room.with(room.config()));
+        return change.build();
+    }
+
+    /**
      * Handles a groupchat message.
      *
      * @param number its sequence number in the sender's session

@@ -259,6 +259,9 @@ public final class RoomStanzaDispatcher {
     }
 
     private void toRoom(Message message, BareJid room, Endpoint sender) throws RoomException {
+        if (RoomMessageHandler.unlocks(store.at(room), message)) {
+            committer.changeForAll(message, sender, () -> messageHandler.unlock(store.at(room), message), () -> {});
+        }
         if (message.type() == Message.Type.GROUPCHAT) {
             // A message that the client resends through another node may already have been committed.
             boolean mayBeDuplicate = sender.mayBeResending()
