@@ -136,7 +136,7 @@ final class BackupDiff {
 
     /** Handles a row that exists now but is not in the backup. */
     private void missing(Row row) throws ConsoleException, IOException {
-        String owner = BackupTables.owner(row.table(), row.key());
+        String owner = BackupTables.owner(row);
         if (row.table().equals(BackupTables.ACCOUNTS)) {
             (running && guests.test(owner) ? keptAccounts : deletedAccounts).add(owner);
         }
@@ -150,7 +150,7 @@ final class BackupDiff {
 
     /** Handles a row that exists only in the backup. */
     private void added(Row saved) throws ConsoleException, IOException {
-        String owner = BackupTables.owner(saved.table(), saved.key());
+        String owner = BackupTables.owner(saved);
         if (!isPreserved(saved.table()) || (!owner.isEmpty() && now.get(BackupTables.ACCOUNTS, owner) == null)) {
             put(saved);
         }

@@ -1,6 +1,8 @@
 package org.trestle.node.backup;
 
+import java.nio.charset.StandardCharsets;
 import org.trestle.auth.accounts.Accounts;
+import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.api.TableKind;
 
@@ -8,6 +10,9 @@ import org.trestle.cluster.api.TableKind;
 final class BackupTables {
     /** The accounts table. It comes first in the file because it determines the owners of other rows. */
     static final String ACCOUNTS = "users";
+
+    /** The index of publish-subscribe nodes. The value of a row, and not its key, names the account that owns it. */
+    private static final String PUBSUB_NODES = "pubsub-nodes";
 
     private BackupTables() {}
 
@@ -28,6 +33,13 @@ final class BackupTables {
     }
 
     /** Returns the account that owns a row, or the empty string if there is none. */
+    static String owner(Row row) {
+        return row.table().equals(PUBSUB_NODES)
+                ? new String(row.value(), StandardCharsets.UTF_8)
+                : owner(row.table(), row.key());
+    }
+
+    /** Returns the account that the key of a row names, or the empty string if the table's keys name no account. */
     static String owner(String table, String key) {
         if (!table.equals(ACCOUNTS) && !table.startsWith(Accounts.DATA_TABLE_PREFIX)) {
             return "";

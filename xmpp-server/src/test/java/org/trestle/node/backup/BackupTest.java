@@ -168,6 +168,30 @@ final class BackupTest {
     }
 
     @Test
+    void rollbackRestoresTheNamesOfThePubSubNodesOfARestoredAccount() throws Exception {
+        String names = "pubsub-nodes";
+        put("users", "alice@x", "key");
+        put("users", "bob@x", "key");
+        put(names, "pubsub.x/deleted-by-alice", "alice@x");
+        put(names, "pubsub.x/news", "bob@x");
+        put(names, "pubsub.x/reused", "bob@x");
+        byte[] file = backup();
+
+        delete(names, "pubsub.x/deleted-by-alice");
+        delete("users", "bob@x");
+        delete(names, "pubsub.x/news");
+        put(names, "pubsub.x/reused", "alice@x");
+        put("users", "carol@x", "key");
+        put(names, "pubsub.x/of-carol", "carol@x");
+
+        rollBack(file, true, Set.of());
+        assertEquals("bob@x", get(names, "pubsub.x/news"));
+        assertEquals("alice@x", get(names, "pubsub.x/reused"));
+        assertNull(get(names, "pubsub.x/deleted-by-alice"));
+        assertNull(get(names, "pubsub.x/of-carol"));
+    }
+
+    @Test
     void largeRollbackIsAtomic() throws Exception {
         String value = "k".repeat(300);
         for (int from = 0; from < 10_000; from += 500) {
