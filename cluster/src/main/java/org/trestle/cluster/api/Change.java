@@ -19,8 +19,8 @@ public record Change(List<Op> ops, List<byte[]> records, long recordTime) {
     public static final long ABSENT = 0;
 
     /**
-     * Value of {@link Op#expected()} that writes only if there is no row, or if the new value is the later one. Both
-     * values are sequence numbers of four bytes, which wrap around. Requires feature level 5.
+     * Value of {@link Op#expected()} for a row that stores a sequence number. The write is applied only if the row is
+     * absent or its number precedes the new one. The numbers have four bytes and wrap around. Requires feature level 5.
      */
     public static final long EARLIER_NUMBER = Long.MAX_VALUE - 1;
 

@@ -6,16 +6,23 @@ import java.util.function.Consumer;
 
 /** The services that a running cluster member offers to the rest of the node. Thread-safe. */
 public interface Cluster {
-    /** From this {@link #level} on, all members report which stanzas they have delivered to components. */
+    /**
+     * The first feature level (cluster protocol version) at which all members report which stanzas they have delivered
+     * to components.
+     */
     int LEVEL_COMPONENT_RECEIPTS = 3;
 
     /**
-     * From this feature level on, a standby announces that it accepts replicas, keeps the sessions that await
-     * resumption when it starts a new epoch, and can be asked for the same session more than once.
+     * The first feature level (cluster protocol version) at which a standby node announces that it accepts session
+     * replicas, keeps the sessions that await resumption when it starts a new epoch, and answers repeated requests for
+     * the same session.
      */
     int LEVEL_DURABLE_STANDBY = 4;
 
-    /** From this feature level on, all members apply the same quotas to the replicated state and can hand sessions over. */
+    /**
+     * The first feature level (cluster protocol version) at which all members apply the same quotas to the replicated
+     * state and can transfer sessions to another node.
+     */
     int RESOURCE_LIMITS = 5;
 
     NodeId self();
@@ -71,7 +78,8 @@ public interface Cluster {
     /**
      * Registers a listener that receives {@code true} when the node starts serving clients, and {@code false} when it
      * has had no quorum for the lease time or leaves the cluster. The listener is called immediately with the current
-     * value and then for each change, in order, never on an event loop's critical path. It must not block.
+     * value and then for each change, in order. The calls do not delay the I/O of an event loop. The listener must not
+     * block.
      */
     Subscription onServing(Consumer<Boolean> listener);
 }

@@ -10,7 +10,10 @@ public interface ClusterListener {
     /** A new leader was elected, or the same leader was re-elected. */
     default void elected(Election election) {}
 
-    /** A member started serving clients. {@code epoch} identifies, on all nodes, the period until it stops serving. */
+    /**
+     * Called when a member starts serving clients. {@code epoch} identifies this period of service, which lasts until
+     * the member stops serving, and is the same on all nodes.
+     */
     default void nodeUp(NodeId node, String name, long epoch) {}
 
     /** A member stopped serving. {@code ago} is the time since the last contact with it. */

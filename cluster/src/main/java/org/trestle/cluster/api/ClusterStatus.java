@@ -51,7 +51,7 @@ public record ClusterStatus(
         peers = List.copyOf(peers);
     }
 
-    /** Creates a status without a membership notice. */
+    /** Creates a status that has no message to the operator about this node's membership. */
     public ClusterStatus(
             NodeId self,
             boolean clustered,

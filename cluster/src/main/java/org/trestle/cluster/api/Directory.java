@@ -27,7 +27,7 @@ public interface Directory {
     interface Listener {
         default void bound(Binding binding) {}
 
-        /** The attributes of a binding changed. */
+        /** Called when the attributes of a bound session, such as its availability or priority, have changed. */
         default void updated(Binding before, Binding after) {}
 
         default void unbound(Binding binding, Cause cause) {}
@@ -43,8 +43,8 @@ public interface Directory {
         default void detached(Attachment attachment, Cause cause) {}
 
         /**
-         * All entries of the node were removed at once. The individual {@code unbound} and {@code detached} calls
-         * follow.
+         * Called when all directory entries of a lost node have been removed together. A call of {@code unbound} for
+         * each of its sessions and of {@code detached} for each of its component connections follows.
          */
         default void nodeLost(NodeId node) {}
     }
@@ -67,8 +67,9 @@ public interface Directory {
             String account, String resource, String session, byte[] attributes, @Nullable String replaceable);
 
     /**
-     * Moves a session to this node. The result is empty if the session has ended or, from feature level 5 on, if its
-     * node or its waiting state no longer matches {@code from}. Other nodes learn of the move shortly afterwards.
+     * Moves a session's directory entry to this node. The result is empty if the session has ended. From feature level
+     * 5 on, it is also empty if the entry's node or {@link Binding#waiting} flag has changed since {@code from} was
+     * read. Other nodes learn of the move shortly afterwards.
      */
     default CompletionStage<Optional<Binding>> move(Binding from) {
         return CompletableFuture.completedFuture(Optional.empty());
@@ -80,7 +81,10 @@ public interface Directory {
     /** Releases a full JID. Does nothing if {@code session} no longer owns it. */
     CompletionStage<Void> unbind(String account, String resource, String session);
 
-    /** Adds a connection of a component, which becomes the active one; completes as {@link #bind} does. */
+    /**
+     * Registers a connection of a component and makes it the active connection of its domain. Like {@link #bind}, it
+     * completes when every reachable node has applied the entry.
+     */
     CompletionStage<Attachment> attach(String domain, String connection);
 
     CompletionStage<Void> detach(String domain, String connection);

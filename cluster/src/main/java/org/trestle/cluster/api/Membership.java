@@ -38,17 +38,18 @@ public interface Membership {
     CompletionStage<Invitation> invite(Duration validity);
 
     /**
-     * Joins the cluster to which {@code member} belongs. Completes when this node is a voter. An empty token uses the
-     * identity that {@link #trust} installed.
+     * Joins the cluster to which {@code member} belongs. Completes when this node is a voter. If the token is empty,
+     * this node authenticates with the certificate that {@link #trust} installed.
      *
      * @param dropData whether rows that only this node has may be discarded; otherwise they make the join fail
      */
     CompletionStage<Void> join(NodeAddress member, String token, boolean dropData, Consumer<String> progress);
 
     /**
-     * Forms a cluster from new nodes that all have the same node list and the same {@link #trust}. If one of them is
-     * already in a cluster, this node joins it. If all report that they are new, the first one initializes a cluster.
-     * Until then the call fails and may be retried. Does nothing on a node that is already in a cluster.
+     * Forms a cluster from new nodes that all have the same node list and the same {@linkplain #trust trust bundle}. If
+     * one of the listed nodes is already in a cluster, this node joins that cluster. If all report that they are new,
+     * the first listed node initializes a cluster. The call fails while no cluster exists to join, and may be retried.
+     * It does nothing on a node that is already in a cluster.
      */
     CompletionStage<Void> form(List<NodeAddress> nodes, Consumer<String> progress);
 
@@ -57,8 +58,8 @@ public interface Membership {
      * stand-alone. Without quorum this requires {@code force}, and the node then applies its whole log, including
      * entries not known to be committed.
      *
-     * @param stopServing makes this node refuse connections; called after all checks have passed if other members remain,
-     *     because clients of this node would be isolated from them
+     * @param stopServing makes this node refuse connections. It is called after all checks have passed, and only if the
+     *     cluster has other members, because this node's clients could no longer reach the clients of those members
      */
     CompletionStage<Void> evacuate(
             boolean force, Supplier<CompletionStage<Void>> stopServing, Consumer<String> progress);

@@ -70,8 +70,9 @@ public interface NodeBus {
     SendResult sendOrQueue(NodeId node, ByteBuf frame);
 
     /**
-     * Like {@link #sendOrQueue}, but flushes and requests an immediate acknowledgement, after which {@code acknowledged} runs on
-     * the calling event loop. It does not run for a frame that is refused or returned.
+     * Like {@link #sendOrQueue}, but flushes the frame and asks the destination to acknowledge it immediately.
+     * {@code acknowledged} runs on the calling event loop when the acknowledgement arrives. It does not run if the
+     * frame is refused, or is returned to the sender as undeliverable.
      */
     SendResult sendUrgently(NodeId node, ByteBuf frame, Runnable acknowledged);
 
@@ -83,9 +84,9 @@ public interface NodeBus {
     boolean holdUntilServing(ByteBuf frame);
 
     /**
-     * Runs {@code task} on the calling event loop as soon as other nodes have acknowledged everything that this loop
-     * has sent so far. If a frame is returned to the sender, the task also waits for the frame that is sent in its
-     * place.
+     * Runs {@code task} on the calling event loop as soon as other nodes have acknowledged all frames that this loop
+     * has sent so far. If a frame comes back as undeliverable and is resent, the task waits for the acknowledgement of
+     * the resent frame.
      */
     default void onAcknowledged(Runnable task) {
         task.run();
@@ -97,7 +98,10 @@ public interface NodeBus {
      */
     default void returnFramesNow() {}
 
-    /** Returns whether a node was just lost and some event loop has not yet received its returned frames. */
+    /**
+     * Returns whether a node was just lost and some event loop has not yet taken back the unacknowledged frames that it
+     * sent to that node.
+     */
     default boolean hasPendingReturns() {
         return false;
     }
@@ -121,8 +125,8 @@ public interface NodeBus {
 
     /**
      * Sets the only receiver of late frames, which are frames that this node reads after their sender was declared
-     * lost. By then, the frames that this node had sent to the lost node have already been passed to the
-     * {@link #onReturned} handler.
+     * lost.  When it is called, this node's own frames to the lost node have already gone to the {@link #onReturned}
+     * handler.
      */
     default void receiveLate(BiConsumer<NodeId, ByteBuf> receiver) {}
 
@@ -132,8 +136,8 @@ public interface NodeBus {
     }
 
     /**
-     * Sets the handler of returned frames. It is called in send order on the event loop that sent them. Frames are held
-     * while there is no handler.
+     * Sets the handler of frames that are returned to this node because their delivery could not be confirmed. It
+     * receives them in send order, on the event loop that sent them. Such frames are queued while no handler is set.
      */
     void onReturned(@Nullable Consumer<ReturnedFrame> handler);
 }

@@ -5,12 +5,15 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The end of the sequence of {@linkplain Change#records records} that the log has carried. It is the only trace of the
- * records in the replicated state. Unlike a log index, it continues when a node leaves its cluster and starts a new log.
- * Immutable.
+ * The position (sequence number and time) of the latest {@linkplain Change#records record}. Records are bulk data that
+ * the Raft log delivers to each node's store; the replicated state keeps only this position. Unlike a log index, the
+ * sequence number continues when a node leaves its cluster and starts a new log. Immutable.
  */
 public final class RecordHead {
-    /** The table that holds the head, and the rows that coordinate the nodes' stores. */
+    /**
+     * The replicated table that stores this position of the latest record, as well as the rows with which the nodes
+     * coordinate their record stores.
+     */
     public static final String TABLE = ".store";
 
     public static final String KEY = "head";
@@ -32,7 +35,7 @@ public final class RecordHead {
         this.time = time;
     }
 
-    /** Returns the head in a row, or null if the log has not carried a record yet. */
+    /** Decodes a {@code RecordHead} from its table row. Returns null if no record has been committed yet. */
     public static @Nullable RecordHead of(@Nullable Row row) {
         if (row == null || row.value().length != ROW_BYTES) {
             return null;
@@ -49,14 +52,18 @@ public final class RecordHead {
         return seed;
     }
 
-    /** Identifies the sequence. Two heads with the same history agree on all records that both have reached. */
+    /**
+     * Returns the ID of the record sequence. Two nodes whose heads have the same ID have identical records up to the
+     * lower of their two sequence numbers.
+     */
     public long history() {
         return ByteBuffer.wrap(seed).getLong(SEED_BYTES - Long.BYTES);
     }
 
     /**
-     * Returns the head with which a node continues when it leaves its cluster. Its numbers are far beyond those that the
-     * node may still apply before it has left.
+     * Returns the head of a new record sequence with the ID {@code history}, for a node that leaves its cluster. The
+     * sequence number jumps far ahead, so that it cannot collide with records that the node still applies while it is
+     * leaving.
      */
     public RecordHead fork(long history) {
         byte[] forked = seed.clone();

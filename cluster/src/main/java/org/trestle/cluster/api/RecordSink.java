@@ -5,8 +5,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Receives the {@linkplain Change#records records} that the log carries, in log order, and keeps them outside the
- * replicated state. After a restart it receives the records since the last snapshot again.
+ * Receives the {@linkplain Change#records records} (bulk data) of committed log entries, in log order, and stores them
+ * outside the replicated state. After a restart, the records since the last snapshot are delivered again.
  */
 public interface RecordSink {
     /** Discards all records. */
@@ -21,18 +21,21 @@ public interface RecordSink {
     void applied(long index, RecordHead head, List<byte[]> records);
 
     /**
-     * Reports that the head has changed without records, because a snapshot was installed or the node has switched
-     * to another log. Runs on the apply thread.
+     * Reports that the position of the latest record has changed although no records were delivered. This happens when
+     * a snapshot is installed or the node switches to another log. Runs on the apply thread.
      */
     default void headReplaced(@Nullable RecordHead head) {}
 
     /**
-     * Reports that this node is about to leave its cluster, and that it keeps the records up to {@code current} under the
-     * head {@code next} if it does. May block.
+     * Reports that this node is about to leave its cluster. If it does leave, it keeps its records up to position
+     * {@code current}, and its record sequence continues from position {@code next}. May block.
      */
     default void forking(RecordHead current, RecordHead next) throws IOException {}
 
-    /** Returns false while {@link #flush} would fail, so that the log is kept. Thread-safe. */
+    /**
+     * Returns whether a snapshot may replace the log now. The result is false while {@link #flush} would fail, because
+     * the log is then needed to recover the records. Thread-safe.
+     */
     default boolean allowsSnapshot() {
         return true;
     }

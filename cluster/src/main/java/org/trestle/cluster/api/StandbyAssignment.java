@@ -47,14 +47,15 @@ public interface StandbyAssignment {
     CompletionStage<Void> confirmStandby(Standby standby);
 
     /**
-     * Announces whether this node accepts replicas in its current epoch. A node is not chosen as a standby until it has
-     * announced that.
+     * Announces whether this node is willing, in its current epoch, to be a standby and store the session replicas of
+     * other nodes. A node is chosen as a standby only after it has announced its willingness.
      */
     CompletionStage<Void> setAcceptsReplicas(boolean now);
 
     /**
-     * Returns whether this node can stop without leaving sessions unreplicated. That is the case if every node that
-     * could have a standby other than this node has such a standby and has finished replicating its sessions to it.
+     * Returns whether this node can stop without leaving sessions unreplicated. Each node must have finished
+     * replicating its sessions to a standby other than this node. Nodes for which no other standby is possible are
+     * ignored.
      */
     default boolean isDispensable() {
         return true;

@@ -25,12 +25,14 @@ public final class TableCatalog {
             Map.entry(".migrations", DURABLE_STATE),
             Map.entry("settings", CONFIGURATION),
             Map.entry("store-limits", CONFIGURATION),
-            // A backup contains the records in the database, and a restored cluster must not write to the original's.
+            // The connection to the external database of the record store is not backed up. A backup already contains
+            // the records themselves, and a restored cluster must not write to the original cluster's database.
             Map.entry("store-database", LIVE_STATE),
             Map.entry("domains", CONFIGURATION),
             Map.entry("older-api", CONFIGURATION),
 
-            // Certificates. A rollback leaves them unchanged, because an older certificate might have expired.
+            // ACME certificates are DURABLE_STATE, so rolling back to a backup leaves them unchanged. The certificate
+            // in the backup might have expired.
             Map.entry(".acme", DURABLE_STATE),
             Map.entry(".acme-challenges", LIVE_STATE),
 
@@ -62,12 +64,14 @@ public final class TableCatalog {
             Map.entry("archive-senders", LIVE_STATE),
             Map.entry("of-account.reserved-addresses", LIVE_STATE),
 
-            // Publish-subscribe. The durable tables are indexes of the records in the store.
+            // Publish-subscribe tables. Those of kind DURABLE_STATE are indexes of data that is kept in the record
+            // store.
             Map.entry("pubsub-nodes", DURABLE_STATE),
             Map.entry("of-account.pubsub-members", DURABLE_STATE),
             Map.entry("of-account.avatar", DURABLE_STATE),
             Map.entry("of-account.pubsub-remote", LIVE_STATE),
-            // Rooms. The kind applies to the rows of persistent rooms; all rows of a temporary room are live state.
+            // Room tables. The declared kind applies only to the rows of persistent rooms; all rows of a temporary room
+            // count as LIVE_STATE.
             Map.entry("room-services", CONFIGURATION),
             Map.entry("rooms", CONFIGURATION),
             Map.entry("of-room.names", CONFIGURATION),
@@ -97,15 +101,18 @@ public final class TableCatalog {
             Map.entry("of-room.polls", LIVE_STATE),
             Map.entry("of-room.speaker-stats", LIVE_STATE),
 
-            // File transfer. A rollback must not disconnect the bucket that holds the files.
+            // File transfer tables. The bucket setting is DURABLE_STATE, so that rolling back to a backup does not
+            // disconnect the bucket that holds the uploaded files.
             Map.entry("upload-policy", CONFIGURATION),
             Map.entry("upload-bucket", DURABLE_STATE),
             Map.entry("of-account.uploads", DURABLE_STATE),
             Map.entry("socks-proxy", CONFIGURATION),
-            // Edges. A rollback must not restore an edge that was removed because it was stolen.
+            // Edge proxy tables. The list of edges is DURABLE_STATE, so that rolling back to a backup does not restore
+            // an edge that was removed because it was stolen.
             Map.entry("edges", DURABLE_STATE),
             Map.entry("edge-names", CONFIGURATION),
-            // TURN. A rollback must not make a revoked credential valid again.
+            // TURN tables. Revocations are DURABLE_STATE, so that rolling back to a backup does not make a revoked
+            // credential valid again.
             Map.entry("turn-users", CONFIGURATION),
             Map.entry("turn-keys", CONFIGURATION),
             Map.entry(".turn-keys", CONFIGURATION),

@@ -93,8 +93,9 @@ public interface Tables {
     CompletionStage<Void> stage(String name, int number, Change piece);
 
     /**
-     * Commits all staged pieces of a change in one entry. It is rejected if pieces are missing because another staged
-     * change was committed in the meantime. All staged pieces are deleted in either case.
+     * Commits, in one log entry, all pieces of a change that were uploaded with {@link #stage}. The commit is rejected
+     * if pieces are missing. That happens if another staged change was committed in the meantime, because every such
+     * commit, successful or not, deletes all staged pieces.
      */
     CompletionStage<Outcome> commitStaged(String name, int pieces);
 
@@ -106,8 +107,8 @@ public interface Tables {
     Subscription watch(String table, BiConsumer<@Nullable Row, @Nullable Row> listener);
 
     /**
-     * Runs {@code task} on the apply thread after listeners have been notified of all changes in a batch, so that their
-     * consequences can be processed together.
+     * Runs {@code task} on the apply thread after each batch of log entries, once the table listeners have seen all its
+     * changes. A listener can thus collect the changes of a batch and process them together.
      */
     Subscription onBatchApplied(Runnable task);
 

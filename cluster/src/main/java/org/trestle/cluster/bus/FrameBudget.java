@@ -54,8 +54,8 @@ final class FrameBudget {
     }
 
     /**
-     * Returns whether the budget is so full that acknowledged frames, which are normally retained for a while, must be
-     * dropped.
+     * Returns whether memory is so scarce that senders must drop acknowledged frames immediately. Normally they retain
+     * such frames for a while, in case the receiver is lost.
      */
     boolean isScarce() {
         return !budget.admits(0, Priority.UNAUTHENTICATED);

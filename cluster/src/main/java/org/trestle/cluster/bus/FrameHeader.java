@@ -15,9 +15,9 @@ record FrameHeader(long sender, long receiver, int lane, long number, boolean ur
     static final int LENGTH = 3 * Long.BYTES;
 
     /**
-     * The bit in the lane field that marks a second acknowledgement. The first acknowledgement confirms that frames
-     * have arrived. The second confirms that the frames which the receiver sent as a result of them have been
-     * acknowledged too. Older releases treat a lane with this bit as unknown and ignore it.
+     * The bit in the {@code lane} field that marks a second acknowledgement. The receiver sends the first
+     * acknowledgement when frames arrive. It sends the second when other nodes have acknowledged the frames that it
+     * sent as a result. Older releases take a {@code lane} with this bit for an unknown event loop and ignore it.
      */
     static final int PASSED = 1 << 15;
 

@@ -24,7 +24,10 @@ final class IncomingFrames {
     static final Duration ACK_INTERVAL = Duration.ofMillis(50);
     private static final int ACK_THRESHOLD_BYTES = 256 << 10;
 
-    /** The frames from one event loop of the sender, within one epoch of each node. */
+    /**
+     * The receive state for the frames from one event loop of the sending node. It is replaced when the sender or the
+     * receiver starts a new epoch.
+     */
     private static final class Lane {
         final long sender;
         final long receiver;
@@ -114,7 +117,8 @@ final class IncomingFrames {
         if (known != null && known.sender == tag.sender() && known.receiver == tag.receiver()) {
             return known;
         }
-        // The sender may be ahead of this node in the log. An older epoch must never replace a newer one.
+        // Replace the receive state only if the frame has newer epochs. The sender may be ahead of this node in the
+        // log, and a frame with older epochs must never reset the state.
         return lanes.compute(
                 tag.lane(),
                 (number, old) -> old != null
@@ -135,8 +139,9 @@ final class IncomingFrames {
     }
 
     /**
-     * Prepares the second acknowledgement ({@link FrameHeader#PASSED}). Gives the event loops one interval to process
-     * the accepted frames, and then waits until their own output is acknowledged.
+     * Schedules the second acknowledgement ({@link FrameHeader#PASSED}), which tells the sender that the accepted
+     * frames have been fully processed. Waits one {@link #ACK_INTERVAL} for the event loops to process the frames, and
+     * then until other nodes have acknowledged the resulting output.
      */
     private void passOn() {
         Map<Lane, Long> accepted = new HashMap<>();
@@ -160,8 +165,8 @@ final class IncomingFrames {
     }
 
     /**
-     * Sends the due acknowledgements. Only one thread sends at a time, and it also does the work of threads that arrive
-     * meanwhile.
+     * Sends the acknowledgements that are due. Only one thread sends at a time. If another thread calls this method
+     * meanwhile, it returns at once, and the sending thread runs once more on its behalf.
      */
     private void acknowledge() {
         if (ackRequests.getAndIncrement() > 0) {
@@ -175,7 +180,10 @@ final class IncomingFrames {
         }
     }
 
-    /** Builds the acknowledgement for all lanes that have something to report, or returns null if none has. */
+    /**
+     * Builds one message with an acknowledgement for each event loop of the sender that needs one. Returns null if no
+     * acknowledgement is needed.
+     */
     private @Nullable ByteBuf acks() {
         ByteBuf acks = null;
         for (Map.Entry<Integer, Lane> entry : lanes.entrySet()) {

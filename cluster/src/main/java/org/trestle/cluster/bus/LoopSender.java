@@ -15,8 +15,8 @@ import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.time.Timers;
 
 /**
- * Manages the frames that one event loop sends to other nodes, and those that are returned to it. Confined to that
- * loop.
+ * Manages the frames that one event loop sends to other nodes, including the frames that come back as undeliverable.
+ * Used only on that event loop.
  */
 final class LoopSender {
     private static final Duration CHECK_INTERVAL = IncomingFrames.ACK_INTERVAL;
@@ -86,8 +86,9 @@ final class LoopSender {
             link.onLastAcknowledged(onAck);
         }
         scheduleCheck();
-        // While a link is disconnected, its queue is bounded and its frames are soon returned to the sender. It is
-        // therefore not reported as congested, which would apply backpressure to other stanzas.
+        // Do not report a disconnected link as congested, because the caller would then stop reading and delay
+        // unrelated stanzas. Backpressure is not needed here: the link's queue is bounded, and its frames are soon
+        // returned to the sender.
         return link.isWaiting() || bus.isWritable(node) ? SendResult.SENT : SendResult.CONGESTED;
     }
 
@@ -217,7 +218,7 @@ final class LoopSender {
             Map<OutgoingFrames, Long> numbers = each.numbers;
             numbers.entrySet().removeIf(one -> one.getKey().acknowledged() >= one.getValue());
             if (each.awaitsResend || numbers.keySet().stream().anyMatch(link -> links.get(link.node()) != link)) {
-                onAcknowledged(each.task); // The returned frames have been resent, so wait for them too.
+                onAcknowledged(each.task); // Undeliverable frames were resent, so restart the wait to cover them too.
             } else if (numbers.isEmpty()) {
                 each.task.run();
             } else {
@@ -276,7 +277,8 @@ final class LoopSender {
             List<OutgoingFrames.Sent> now = toReturn;
             toReturn = new ArrayList<>();
             toReturnBytes = 0;
-            // If the handler resends a frame and that fails too, the frame goes into the new list.
+            // The handler may resend a frame. If that fails again, the frame is added to the new toReturn list, not to
+            // the list that is being iterated.
             now.forEach(this::returnFrames);
             afterReturn.run();
             afterReturn = () -> {};

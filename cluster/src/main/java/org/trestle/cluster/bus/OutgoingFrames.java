@@ -59,8 +59,8 @@ final class OutgoingFrames {
     private final FrameBudget budget;
     private final Deque<Sent> unacknowledged = new ArrayDeque<>();
     /**
-     * Frames that the receiver has acknowledged. They are retained until the receiver has also replicated their effects
-     * to its standby, which it cannot do while a partition separates it from that standby.
+     * Frames that the receiving node has acknowledged. They are retained until that node has also replicated their
+     * effects to its standby node. A network partition between those two nodes can delay this step.
      */
     private final Deque<Sent> acked = new ArrayDeque<>();
 
@@ -183,8 +183,9 @@ final class OutgoingFrames {
     }
 
     /**
-     * Handles a {@linkplain FrameHeader#PASSED second acknowledgement} by releasing the frames up to {@code count}.
-     * Their effects now survive the loss of the receiver.
+     * Releases the frames up to number {@code count} after the receiver has sent its {@linkplain FrameHeader#PASSED
+     * second acknowledgement}. That acknowledgement means that the effects of the frames would survive the loss of the
+     * receiver.
      */
     void passed(long count) {
         while (!acked.isEmpty() && acknowledged - acked.size() < count) {
@@ -217,7 +218,7 @@ final class OutgoingFrames {
             return;
         }
         if (written < unacknowledged.size()) {
-            retransmit(); // the link failed, so it is unknown which frames arrived
+            retransmit(); // The link failed, so resend all unacknowledged frames; any of them may be lost.
         } else if (++checks >= MAX_CHECKS_WITHOUT_ACK) {
             // The link may have been replaced between two frames. Resend the last frame as a probe: the receiver either
             // acknowledges it or reports a gap.
