@@ -34,10 +34,10 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerTransport;
 
 /**
- * Implements the node bus on the peer transport, whose links batch frames and can break. Each frame has a
- * {@link FrameHeader} and is valid only in the epochs of sender and receiver for which it was sent. Declaring a node
- * lost ends its epoch, which invalidates the frames in flight to and from it. Such frames are returned to their senders
- * and no longer reach the regular receiver.
+ * Implements the node bus on the peer transport, whose connections batch frames and can break. Each frame has a
+ * {@link FrameHeader} with the current epochs (periods of service) of its sender and receiver, and is valid only in
+ * those epochs. When a node is declared lost, its epoch ends and the frames in flight to and from it become invalid.
+ * Such frames are returned to their senders instead of being delivered to the regular receiver.
  */
 public final class TransportBus implements NodeBus {
     private static final Logger LOG = LoggerFactory.getLogger(TransportBus.class);
@@ -51,9 +51,9 @@ public final class TransportBus implements NodeBus {
     private static final int MAX_DRAIN_CHECKS = 200;
 
     /**
-     * The number of checks after which the wait for a lost node's input ends early if nothing has been heard from that
-     * node for a second. The connections of such a node stay open but carry no data, so there is no need for all
-     * {@link #MAX_DRAIN_CHECKS} checks.
+     * The minimum number of checks for remaining input from a lost node. After this many, the wait ends if the node has
+     * been silent for a second, even if its connections are still open. Such a node is cut off, so waiting for all
+     * {@link #MAX_DRAIN_CHECKS} checks would gain nothing.
      */
     private static final int MIN_DRAIN_CHECKS = 20;
 
@@ -74,7 +74,7 @@ public final class TransportBus implements NodeBus {
     private final Map<EventExecutor, LoopSender> senders = new ConcurrentHashMap<>();
     private final Map<Integer, LoopSender> lanes = new ConcurrentHashMap<>();
     private final AtomicInteger loops = new AtomicInteger();
-    /** The number of event loops that have not checked their frames since an epoch ended. */
+    /** The number of event loops that still have to look for undeliverable frames after a node's epoch has ended. */
     private final AtomicInteger pendingChecks = new AtomicInteger();
 
     private final Map<NodeId, IncomingFrames> incoming = new ConcurrentHashMap<>();
@@ -276,8 +276,8 @@ public final class TransportBus implements NodeBus {
     }
 
     /**
-     * Returns the frames of ended epochs to their senders without waiting for the next periodic check. Call it when a
-     * node's epoch begins or ends.
+     * Returns unacknowledged frames to their senders now, instead of at the next periodic check, if the epoch of their
+     * source or destination node has ended. Call it when a node's epoch begins or ends.
      */
     public void checkEpochs() {
         for (LoopSender sender : lanes.values()) {

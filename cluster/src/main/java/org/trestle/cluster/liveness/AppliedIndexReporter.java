@@ -19,8 +19,8 @@ final class AppliedIndexReporter {
     private static final String APPLIED = "applied";
     private static final String REPORT_REQUEST = "wanted";
     /**
-     * The index that a member is assumed to wait for if it has never sent a request. Such a member receives every
-     * report.
+     * The requested log index for a member that has never asked for reports of this node's applied index. It makes that
+     * member receive every report.
      */
     private static final long ALL_ENTRIES = Long.MAX_VALUE;
 
@@ -32,10 +32,11 @@ final class AppliedIndexReporter {
     private volatile boolean hasPendingReports = true;
 
     /**
-     * A member's request for reports, which is valid in one of its epochs.
+     * A member's request to be told this node's applied index. It is valid only during the member's epoch
+     * {@code epoch}.
      *
-     * @param wanted the highest index that it has asked for, or {@link #ALL_ENTRIES}
-     * @param reported the last applied index reported to it
+     * @param wanted the highest index that the member has asked for, or {@link #ALL_ENTRIES}
+     * @param reported the last applied index that was reported to the member
      */
     private record Interest(long epoch, long wanted, long reported) {}
 
@@ -78,13 +79,13 @@ final class AppliedIndexReporter {
     }
 
     private void wanted(NodeId from, long index) {
-        hasPendingReports = true; // Set this flag before reading the applied index.
+        hasPendingReports = true; // Set the flag before reading the applied index, so that no update is missed.
         Interest known = interest(from);
         long now = applied.getAsLong();
         long before = known == null || known.wanted() == ALL_ENTRIES ? index : known.wanted();
         interests.put(from, new Interest(members.epoch(from), Math.max(before, index), now));
         if (now >= index) {
-            // Send it even if it was reported before, because that message may have been lost.
+            // Report the index even if it was reported before; the earlier report may have been lost.
             transport.send(from, APPLIED, body(now));
         }
     }

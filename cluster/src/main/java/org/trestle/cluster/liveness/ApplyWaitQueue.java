@@ -68,13 +68,14 @@ final class ApplyWaitQueue {
         CompletableFuture<Void> done = new CompletableFuture<>();
         waiters.add(new Waiter(index, owner, timers.nanos() + timeout.toNanos(), done));
         if (highest.getAndAccumulate(index, Math::max) < index && requestScheduled.compareAndSet(false, true)) {
-            // One request covers all waiters of a batch.
+            // Ask the other members for their applied indexes in a separate task, so that one request covers all
+            // callers that start waiting before the task runs.
             notifier.execute(() -> {
                 requestScheduled.set(false);
                 requestReports.accept(highest.get());
             });
         }
-        check(); // a report may have arrived between the first check and adding the waiter
+        check(); // Check again: a member may have reported its index before this waiter was added.
         watchDeadlines();
         return done;
     }

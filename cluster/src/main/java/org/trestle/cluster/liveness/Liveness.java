@@ -108,7 +108,8 @@ public final class Liveness implements AutoCloseable {
         this.timers = timers;
         this.loop = loop;
         this.notifier = notifier;
-        // Handlers can be called as soon as they are registered, so the queue that they notify must exist first.
+        // Create the wait queue before registering the transport's handlers, because they notify it and can be called
+        // as soon as they are registered.
         waiting = new ApplyWaitQueue(
                 timers, lease.ping().dividedBy(4), this::isAppliedEverywhere, this::requestReports, notifier);
         pings = new MemberPinger(
@@ -158,7 +159,8 @@ public final class Liveness implements AutoCloseable {
         if (now - round >= 0) {
             pingInterval = serving && members.isIdle() ? lease.ping().multipliedBy(IDLE_PING_FACTOR) : lease.ping();
             pings.round(pingInterval);
-            // Report in every round, because a member that has just joined has not sent a request for reports yet.
+            // Report this node's applied index in every ping round, because a member that has just joined has not asked
+            // for such reports yet.
             reportApplied();
             round = now + pingInterval.toNanos();
         }
@@ -197,8 +199,8 @@ public final class Liveness implements AutoCloseable {
     }
 
     /**
-     * Handles a ping response. It schedules a task only if this node is not serving or a caller is waiting, because
-     * each task wakes a thread.
+     * Handles a ping response. The liveness state is evaluated again only if this node is not serving or a caller is
+     * waiting for members to apply an entry, because scheduling the evaluation wakes a thread.
      */
     private void onPingResponse() {
         if (!serving || !waiting.isEmpty()) {
@@ -241,10 +243,11 @@ public final class Liveness implements AutoCloseable {
         LogStatus status = log.status();
         long now = timers.nanos();
         if (isOnlyMember(status)) {
-            lastQuorum = now; // No other node exists that could declare this one lost.
+            lastQuorum = now; // A sole member always has quorum, and no other node could declare it lost.
         }
-        // After a gap (the process was paused, or quorum was lost), this node may have been declared lost in an entry
-        // that it has not received yet. It must start a new epoch before it serves again.
+        // A whole lease has passed without quorum contact, because the process was paused or quorum was lost. The
+        // leader may have declared this node lost in a log entry that has not arrived yet, so this node must start a
+        // new epoch before it serves again.
         if (now - lastQuorum >= lease.lease().toNanos()) {
             if (ownEpoch != NONE) {
                 boolean paused = lastEvaluated != 0
@@ -265,7 +268,8 @@ public final class Liveness implements AutoCloseable {
             lastPaused = now;
         }
         lastEvaluated = now;
-        // A new leader has had no quorum contact as leader yet, so its earlier contact remains valid.
+        // The status reports no quorum contact (0) just after this node becomes leader. In that case, keep using the
+        // contact from before the election.
         heardQuorum |= status.lastQuorumContact() != 0;
         lastQuorum = Math.max(lastQuorum, status.lastQuorumContact());
         boolean running = ownEpoch != NONE && !members.ended(transport.self(), ownEpoch);
@@ -293,7 +297,8 @@ public final class Liveness implements AutoCloseable {
         }
         announcing = true;
         long before = gaps;
-        // The listeners must have ended the streams of the previous epoch before the next one begins.
+        // Announce the new epoch from the notifier executor, so that the listeners queued there have closed the client
+        // streams of the previous epoch first.
         CompletableFuture.completedFuture(announcer)
                 .thenComposeAsync(LivenessCommands::announce, notifier)
                 .whenComplete((epoch, failure) -> loop.execute(() -> {
@@ -358,9 +363,9 @@ public final class Liveness implements AutoCloseable {
     }
 
     /**
-     * Like {@link #awaitAppliedEverywhere(long)}, but also waits for {@code owner}, the node that held the JID or
-     * component that the entry reassigns. Even if that node is unreachable, it may act as the owner until it has
-     * applied the entry, is declared lost, or its lease expires.
+     * Like {@link #awaitAppliedEverywhere(long)}, but also waits for {@code owner} if that node is unreachable. The
+     * entry takes a JID or component away from {@code owner}, which may keep using it until it has applied the entry,
+     * is declared lost, or its lease expires.
      */
     public CompletionStage<Void> awaitAppliedEverywhere(long index, NodeId owner) {
         return waiting.await(index, owner, lease.lease().plus(lease.margin()));
@@ -386,10 +391,10 @@ public final class Liveness implements AutoCloseable {
     }
 
     /**
-     * Returns whether a member was heard within the lease and its process has not exited. While this node is not
-     * serving, the member must have been heard within {@link #PINGS_TO_BE_UP} ping intervals instead. This node may
-     * fence itself less than a lease after it last heard the member, and would otherwise report that all members are up
-     * but that there is no quorum.
+     * Returns whether a member counts as up: it was heard recently and its process has not exited. "Recently" means
+     * within the lease while this node is serving, and within {@link #PINGS_TO_BE_UP} ping intervals otherwise. The
+     * shorter limit keeps a node that has just fenced itself from reporting both that all members are up and that there
+     * is no quorum.
      */
     public boolean up(NodeId member) {
         Duration since = sinceHeard(member);
@@ -397,7 +402,10 @@ public final class Liveness implements AutoCloseable {
         return since != null && since.compareTo(within) < 0 && !pings.gone(member);
     }
 
-    /** Returns how this node lost its quorum, or null while it serves or if its epoch ended for another reason. */
+    /**
+     * Returns the details of the quorum loss that fenced this node. Returns null if the node is serving or stopped
+     * serving for another reason.
+     */
     public @Nullable Fence fence() {
         return fence;
     }

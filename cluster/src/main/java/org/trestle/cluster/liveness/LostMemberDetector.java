@@ -13,7 +13,9 @@ import org.trestle.cluster.transport.PeerTransport;
  * immediately if its process has exited or shut down. Confined to the control executor.
  */
 final class LostMemberDetector {
-    /** Operators find all liveness decisions under one source in the log. */
+    /**
+     * Logs under the name of {@link Liveness}, so that operators find all failure detection messages under one logger.
+     */
     private static final Logger LOG = LoggerFactory.getLogger(Liveness.class);
 
     private final PeerTransport transport;
@@ -55,7 +57,10 @@ final class LostMemberDetector {
         return nextLossDeadline;
     }
 
-    /** Makes the next check as leader count the silence of the members only from that check on. */
+    /**
+     * Resets failure detection as if this node had lost leadership. The members' silence is then measured afresh from
+     * the next {@link #check} that runs as leader.
+     */
     void stopLeading() {
         leading = false;
     }

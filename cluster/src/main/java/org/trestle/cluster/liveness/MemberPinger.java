@@ -20,8 +20,8 @@ final class MemberPinger {
     static final String LEAVE = "leave";
 
     /**
-     * Once in this many rounds, all members are pinged even if they were heard recently, because their reports of the
-     * applied index may have been lost.
+     * Every member is pinged at least once in this many rounds, even if it was heard recently. The ping response
+     * carries the member's applied index, whose regular report may have been lost.
      */
     private static final int PING_ALL_EVERY = 8;
 
@@ -124,8 +124,8 @@ final class MemberPinger {
     }
 
     /**
-     * Returns whether this node exchanged a ping with the member in the previous round, so that the member can be
-     * skipped in this one.
+     * Returns whether this node has heard from the member since the previous ping round, in which case the member needs
+     * no ping in this round.
      */
     private boolean isFresh(NodeId member, Duration pause) {
         long heard = transport.lastHeard(member);
@@ -164,8 +164,9 @@ final class MemberPinger {
     }
 
     /**
-     * Handles a refused connection. That alone proves nothing, because a firewall can reject connections to a node that
-     * still serves. The member counts as gone only if its connections also ended in a way that indicates process exit.
+     * Handles a refused connection to a member. The member is marked as exited only if its existing connections were
+     * also closed in a way that indicates process exit. A refusal alone proves nothing, because a firewall can reject
+     * connections to a node that still serves.
      */
     void refused(NodeId member) {
         if (transport.hasExited(member)) {

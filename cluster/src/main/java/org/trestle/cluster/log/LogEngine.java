@@ -25,8 +25,8 @@ public interface LogEngine {
         RESUME,
         /**
          * Opens the existing log with this node as its only member and commits all its entries, including those that no
-         * quorum confirmed. Use it only on a copy of the log of a node whose cluster is lost, never on a log that other
-         * nodes share.
+         * quorum confirmed. This mode recovers the data of a node whose cluster is lost. Use it only on a copy of the
+         * log, never on a log that is still replicated.
          */
         ALONE
     }

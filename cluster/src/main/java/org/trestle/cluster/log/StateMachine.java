@@ -32,14 +32,18 @@ public interface StateMachine {
     /** Called after a whole batch of commands or a snapshot has been applied. */
     default void batchApplied() {}
 
-    /** Returns false while the log must be kept, because {@link #beforeSnapshot} would fail. Thread-safe. */
+    /**
+     * Returns whether a snapshot may replace the log now. The result is false while {@link #beforeSnapshot} would fail.
+     * Thread-safe.
+     */
     default boolean allowsSnapshot() {
         return true;
     }
 
     /**
-     * Makes durable whatever the applied commands have produced outside the state. It is called after an image has been
-     * captured and before that image replaces the log, on any thread, and may block.
+     * Flushes to disk the data that applied commands have written outside the state machine. It is called after the
+     * state has been captured for a snapshot and before that snapshot replaces the log. It may be called on any thread
+     * and may block.
      */
     default void beforeSnapshot() throws IOException {}
 

@@ -14,11 +14,12 @@ public final class AdmissionProtocol {
     public static final String SUBJECT = "join.hello";
 
     /**
-     * A request for admission.
+     * A joining node's request for admission.
      *
-     * @param invitation the ID of the invitation, whose possession {@link SignedRequest} proves
+     * @param invitation the ID of the invitation; {@link SignedRequest} proves that the node has its token
      * @param request the certificate request (PKCS #10, PEM) for {@code id}
-     * @param force read only by members running the first release, which require it to admit a second or fourth voter
+     * @param force ignored, except by members that run the first release, which admit a second or fourth voter only if
+     *     it is set
      */
     public record Request(
             String invitation,

@@ -41,8 +41,8 @@ final class DataLossCheck {
     }
 
     /**
-     * Compares the tables. Those whose name begins with a dot are skipped, because nodes generate their contents and no
-     * operator would miss them.
+     * Finds the local rows that the cluster lacks or stores with another value. Tables whose name begins with a dot are
+     * skipped, because the nodes generate their contents and no operator would miss them.
      */
     CompletionStage<DataLoss> run(Tables tables, Iterable<String> names) {
         CompletionStage<Void> done = CompletableFuture.completedFuture(null);
@@ -54,7 +54,10 @@ final class DataLossCheck {
         return done.thenApply(all -> losses);
     }
 
-    /** Returns the operator accounts that the cluster stores differently, possibly with another password. */
+    /**
+     * Returns the names of this node's operator accounts that joining replaces with the cluster's account of the same
+     * name, whose password may differ.
+     */
     Set<String> replaced() {
         return replaced;
     }
@@ -93,7 +96,10 @@ final class DataLossCheck {
                 TableDiffProtocol.requests(invitation, name, rows), (request, missing) -> losses.add(name, missing));
     }
 
-    /** Returns the rows of the ranges whose last key is in {@code ends}. */
+    /**
+     * Splits {@code rows} into ranges of a fixed number of rows, and returns the rows of those ranges whose last key is
+     * in {@code ends}.
+     */
     private static List<Row> inside(Set<String> ends, List<Row> rows) {
         List<Row> inside = new ArrayList<>();
         for (int from = 0; from < rows.size(); from += TableDiffProtocol.ROWS_PER_RANGE) {

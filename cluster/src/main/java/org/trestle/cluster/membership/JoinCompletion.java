@@ -22,7 +22,7 @@ import org.trestle.cluster.log.LogEngine;
  * class can also roll that half back.
  */
 final class JoinCompletion {
-    /** The logger keeps the name that operators know from existing logs. */
+    /** The logger name differs from the class name, so that operators' existing log filters keep working. */
     private static final Logger LOG = LoggerFactory.getLogger("org.trestle.cluster.membership.Arrival");
 
     static final String UNDOING = "undoing";
@@ -45,7 +45,10 @@ final class JoinCompletion {
         this.directories = new MembershipDirectories(host.data());
     }
 
-    /** Runs the steps that remain after the {@link MembershipJournal} has recorded {@value JoinProcedure#SWAPPED}. */
+    /**
+     * Starts the node in its new cluster and waits until it is a voter. Called once the {@link MembershipJournal} has
+     * recorded that the node's cluster directory was replaced (step {@value JoinProcedure#SWAPPED}).
+     */
     CompletionStage<Void> finish(Consumer<String> progress) {
         host.notice("this node is joining a cluster and does not vote yet. If this persists, run the "
                 + "same \"xmpp cluster join\" again, or cancel the join with \"xmpp cluster remove\".");

@@ -21,9 +21,10 @@ import org.trestle.cluster.pki.NodeKey;
 import org.trestle.cluster.transport.PeerException;
 
 /**
- * The joining node's side of a join. If the node crashes before the journal records {@value #SWAPPED}, it restarts in
- * its previous state. After that point the cluster may count it as a member, so it continues until it is a member or
- * the cluster has confirmed that it is not.
+ * The joining node's side of a join. The decisive step is {@value #SWAPPED}, at which the node's cluster directory has
+ * been replaced. If the node crashes before the journal records that step, it restarts in its previous state. After
+ * that step the cluster may count the node as a member, so the node continues until it is a member or the cluster has
+ * confirmed that it is not.
  */
 final class JoinProcedure {
     static final String BEGUN = "begun";
@@ -192,8 +193,8 @@ final class JoinProcedure {
                 "join: compare",
                 "comparing this node's data with the cluster's",
                 () -> arguments.expelled()
-                        // A node that was removed from its cluster has only an outdated copy of that cluster's data, so
-                        // nothing is compared.
+                        // Skip the comparison for a node that was removed from its cluster. Its data is only an
+                        // outdated copy of that cluster's data, so joining loses nothing.
                         ? CompletableFuture.completedFuture(null)
                         : compare(arguments));
         steps.then(
@@ -279,8 +280,9 @@ final class JoinProcedure {
     }
 
     /**
-     * Sends a request to the member. A member that has answered once accepts this node's credential, so a later
-     * rejection is caused by its per-minute rate limit and is retried.
+     * Sends a request to the member through which this node joins. If the member rejects the connection after it has
+     * answered an earlier request, the request is retried. The earlier answer shows that this node's credential is
+     * accepted, so the rejection must come from the member's per-minute rate limit.
      */
     private CompletionStage<byte[]> callMember(JoinArguments arguments, String subject, byte[] body) {
         AtomicBoolean waiting = new AtomicBoolean();

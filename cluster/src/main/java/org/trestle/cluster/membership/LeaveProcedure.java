@@ -67,8 +67,9 @@ final class LeaveProcedure {
             boolean force, boolean resumed, Supplier<CompletionStage<Void>> stopServing, Consumer<String> progress) {}
 
     /**
-     * Returns the options for resuming a departure from the cluster that began before a restart and that the other
-     * members have not confirmed. The node has refused connections since the departure began.
+     * Returns the options for resuming an interrupted attempt to leave the cluster. The attempt began before this node
+     * restarted, and the other members have not confirmed it. The options need no step that stops serving, because the
+     * node has refused connections since the attempt began.
      */
     LeaveOptions resumeOptions(MembershipJournal.Entry unfinished, Consumer<String> progress) {
         return new LeaveOptions(unfinished.facts().containsKey(FORCED), true, LeaveProcedure::nothing, progress);
@@ -106,9 +107,9 @@ final class LeaveProcedure {
                     + "cluster remove " + host.self() + "\" there");
         }
         Map<String, String> facts = options.force() ? Map.of(FORCED, "yes") : Map.of();
-        // If this node crashed after saving its copy of the tables, the other members may have removed it since then.
-        // Its log is then no longer reliable, so a node without quorum keeps the saved copy instead of making a new
-        // one.
+        // When resuming an interrupted attempt to leave without quorum, keep the copy of the tables that the attempt
+        // saved. Making a new copy would be unsafe: the other members may have removed this node meanwhile, and its log
+        // is then no longer reliable.
         boolean copyAlreadySaved = unfinished != null
                 && unfinished.kind() == MembershipJournal.Kind.LEAVE
                 && status.role() == NodeRole.NO_QUORUM;
@@ -142,8 +143,9 @@ final class LeaveProcedure {
     }
 
     /**
-     * Recovers the state by applying every entry of the local log. This is necessary because a node without a quorum
-     * has applied only the entries that it knows to be committed, and after a restart it knows that of almost none.
+     * Recovers the state by applying every entry of the local log, committed or not. A node without quorum normally
+     * applies only entries that it knows to be committed. After a restart it does not know the commit index, so it
+     * would apply almost none.
      */
     private CompletionStage<Void> salvage(Consumer<String> progress) {
         progress.accept("reading all data on this node's disk");
@@ -219,7 +221,7 @@ final class LeaveProcedure {
     static void exchange(MembershipDirectories directories, Instant now, SecureRandom random, CrashPoint crashes)
             throws IOException {
         if (Files.exists(directories.left) && Files.exists(directories.current)) {
-            return; // An earlier attempt has completed both renames.
+            return; // An earlier, interrupted attempt has already switched the directories.
         }
         MembershipDirectories.bootstrap(directories.next, now, random);
         directories.swap(directories.left, crashes);

@@ -32,7 +32,7 @@ import org.trestle.cluster.pki.StoredInvite;
  * operator.
  */
 public final class MembershipCommands implements Membership {
-    /** The logger keeps the name that operators know from existing logs. */
+    /** The logger name differs from the class name, so that operators' existing log filters keep working. */
     private static final Logger LOG = LoggerFactory.getLogger("org.trestle.cluster.membership.Commands");
 
     /** The maximum validity of an invitation, which is limited because an invitation grants access to the cluster. */
@@ -123,8 +123,9 @@ public final class MembershipCommands implements Membership {
             if (invited != null) {
                 return joinProcedure.join(member, invited, dropData, expelled(), progress);
             }
-            // A join that is already in progress or finished needs no credential. Check for one first, because this
-            // node's certificate may have changed since that join began.
+            // Before looking up the trust bundle credential, check whether this join is already in progress or
+            // finished. Such a join needs no credential, and the lookup could fail because this node's certificate may
+            // have changed since the join began.
             CompletionStage<Void> existingJoin = expelled() ? null : joinProcedure.joinedThrough(member, progress);
             return existingJoin != null
                     ? existingJoin
@@ -261,7 +262,9 @@ public final class MembershipCommands implements Membership {
         return withOperatorMessage(trust.install(bundle));
     }
 
-    /** Resumes a procedure that was interrupted before the restart. Called once the current membership is open. */
+    /**
+     * Resumes a join or leave procedure that a restart of this node interrupted. Called once the node's log is open.
+     */
     public CompletionStage<Void> resume() {
         resuming = exclusively(() -> {
             MembershipJournal.Entry unfinished = new MembershipJournal(host.data()).read();
@@ -293,8 +296,8 @@ public final class MembershipCommands implements Membership {
     }
 
     /**
-     * Queries this node's membership status after it has lost contact with the others. Completes with true if it is no
-     * longer a member.
+     * Asks the other members whether this node has been removed from the cluster, and completes with true if it has.
+     * Used after this node has lost contact with them.
      */
     public CompletionStage<Boolean> checkRemoved() {
         if (busy.get() || expelled()) {

@@ -18,16 +18,16 @@ import org.trestle.cluster.pki.NodeIdentity;
 public final class MembershipDirectories {
     private static final String BOOTSTRAP_CA_FILE = "founder.pem";
 
-    /** The current membership: identity, log and member list. */
+    /** The directory of this node's current cluster membership, with its identity, log and member list. */
     public final Path current;
 
-    /** The membership that is being prepared. */
+    /** The directory in which the node prepares its identity for the next cluster. */
     public final Path next;
 
-    /** The membership before a join, kept until the join is finished. */
+    /** The directory that keeps the node's previous identity and log during a join, until the join is finished. */
     public final Path former;
 
-    /** The membership in a cluster that this node left. */
+    /** The directory with the identity and log that this node had in the cluster that it has just left. */
     public final Path left;
 
     /** A copy of the current membership's log, for reading it without a quorum. */
@@ -54,7 +54,7 @@ public final class MembershipDirectories {
 
     /**
      * Returns whether this node created the current cluster and has not yet confirmed that the cluster's CA is stored
-     * in the log. Only in that state may a missing log be replaced by a new, empty one.
+     * in the Raft log. If the log is missing at startup, a new, empty one may be created only while this is true.
      */
     public boolean isBootstrapping() {
         return Files.exists(current.resolve(BOOTSTRAP_CA_FILE));

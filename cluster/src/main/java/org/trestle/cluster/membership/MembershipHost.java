@@ -46,7 +46,10 @@ public interface MembershipHost {
     /** Returns the names of all non-empty tables. */
     Set<String> tableNames();
 
-    /** Returns the record head with which this node continues if it leaves, or null if there is none. May block. */
+    /**
+     * Returns the position from which this node continues to number stored records (bulk data outside the replicated
+     * state) if it leaves the cluster. Returns null if no record has been committed yet. May block.
+     */
     default @Nullable RecordHead forkRecords() throws IOException {
         return null;
     }
@@ -71,24 +74,27 @@ public interface MembershipHost {
     CompletionStage<Void> awaitServing(Duration timeout);
 
     /**
-     * Fences this node, stops the current membership and discards its in-memory state. Succeeds if it is already
-     * stopped.
+     * Fences this node, stops its participation in the current cluster, and discards the in-memory state. Succeeds if
+     * the node is already stopped.
      */
     CompletionStage<Void> stop();
 
     /**
-     * Stops the current membership and then applies every entry of its local log, including entries that this node does
-     * not know to be committed. {@link #tables} returns that state until {@link #stop} is called. The log itself is not
-     * modified.
+     * Stops this node's participation in the cluster and then applies every entry of its local log, including entries
+     * that it does not know to be committed. {@link #tables} returns the resulting state until {@link #stop} is called.
+     * The log itself is not modified.
      */
     CompletionStage<Void> recoverFromLocalLog();
 
-    /** Starts the membership stored in {@code data/cluster}. */
+    /** Starts this node as a cluster member, with the identity and log stored in {@code data/cluster}. */
     CompletionStage<Void> start(LogEngine.Start startMode);
 
     /** Returns the other members in the current Raft configuration. */
     Collection<NodeId> others();
 
-    /** Sets the notice that is shown to the operator with every status, or clears it if null. */
+    /**
+     * Sets a message about this node's membership that the operator sees in every cluster status. Null clears the
+     * message.
+     */
     void notice(@Nullable String text);
 }

@@ -18,7 +18,7 @@ public final class MembershipRecovery {
 
     private MembershipRecovery() {}
 
-    /** Ensures that {@code data/cluster} contains a membership, and returns the mode in which to start it. */
+    /** Ensures that {@code data/cluster} contains a node identity, and returns the mode in which to open the log. */
     public static LogEngine.Start prepare(Path data, Timers timers, SecureRandom random) throws IOException {
         MembershipJournal journal = new MembershipJournal(data);
         MembershipDirectories directories = new MembershipDirectories(data);

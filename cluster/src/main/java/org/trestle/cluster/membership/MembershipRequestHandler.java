@@ -30,7 +30,7 @@ public final class MembershipRequestHandler {
     private static final ByteFormat FORMAT = new ByteFormat(1);
     private static final String REMEDY = " Print a new one on a member with \"xmpp cluster invite\".";
 
-    /** The logger keeps the name that operators know from existing logs. */
+    /** The logger name differs from the class name, so that operators' existing log filters keep working. */
     private static final Logger LOG = LoggerFactory.getLogger("org.trestle.cluster.membership.FrontDesk");
 
     /** The RPC with which a follower forwards an admission request to the leader. */
@@ -48,7 +48,10 @@ public final class MembershipRequestHandler {
     /** The time within which an admitted node must become a member. */
     private static final Duration ADMISSION_TIMEOUT = Duration.ofHours(1);
 
-    /** The RPC with which a member reports its new address before it can do so through the log. */
+    /**
+     * The RPC with which a member tells the other members its new address directly. It cannot commit the address to the
+     * log until they can reach it.
+     */
     public static final String MOVED = "member.moved";
 
     private final MembershipHost host;
@@ -63,7 +66,8 @@ public final class MembershipRequestHandler {
     private record ForwardedRequest(boolean trusted, byte[] binding, byte[] signedRequest) {}
 
     /**
-     * Returns whether a non-member may connect: an invited node, or a removed node that does not know of its removal.
+     * Returns whether connections from non-members are accepted. They are if an invitation exists, or if a removed node
+     * is on record and may still connect to learn of its removal.
      */
     public boolean expectsNonMembers() {
         return !MembershipRows.invitations(host.tables()).isEmpty()

@@ -25,7 +25,7 @@ import org.trestle.cluster.disk.DurableFiles;
 final class TableExportFile {
     private static final ByteFormat FORMAT = new ByteFormat(1);
 
-    /** The logger keeps the name that operators know from existing logs. */
+    /** The logger name differs from the class name, so that operators' existing log filters keep working. */
     private static final Logger LOG = LoggerFactory.getLogger("org.trestle.cluster.membership.Carried");
 
     private static final int MAGIC = 0x54524331;
