@@ -25,7 +25,7 @@ public final class MembershipRows {
     /** The key of the cluster's CA, including its private key, so that every member can admit nodes. */
     public static final String CA = "ca";
 
-    /** The key of the flag that records that an operator initialized the cluster. */
+    /** The key of the row that records that an operator initialized the cluster. */
     public static final String CLUSTERED = "clustered";
 
     /** Key of the bundle of certificates whose holders may join without a token. */

@@ -25,7 +25,7 @@ public record MembershipStatus(
         return new MembershipStatus(false, at, by);
     }
 
-    /** Encodes the status request of {@code requester}. */
+    /** Encodes the request with which node {@code requester} asks whether it is still a member. */
     public static byte[] request(NodeId requester) {
         return FORMAT.write(out -> out.writeUTF(requester.value()));
     }
@@ -52,7 +52,7 @@ public record MembershipStatus(
         });
     }
 
-    /** Returns the notice for the operator of a node that is no longer a member. */
+    /** Returns the message that tells the operator that this node is no longer a member, and how to proceed. */
     public String notice() {
         String summary = removed == null
                 ? "the cluster does not know this node any more"

@@ -18,9 +18,9 @@ final class SelfRemovalRequest {
     }
 
     /**
-     * Tries {@code members} in turn until one has removed this node. A lost response looks like a refusal, because a
-     * member no longer accepts requests from a node that it has removed. On failure, this node therefore checks its
-     * status as a non-member.
+     * Asks {@code members} in turn to remove this node, until one confirms. If none does, this node connects as a
+     * non-member and asks whether it is still a member. The removal may have succeeded with only its response lost, and
+     * members reject all further requests from a removed node.
      */
     CompletionStage<Void> send(Collection<NodeId> members) {
         CompletionStage<byte[]> response =

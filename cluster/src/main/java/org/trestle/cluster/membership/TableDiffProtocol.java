@@ -41,7 +41,8 @@ public final class TableDiffProtocol {
     static final String KEYS_PREFIX = ".names/";
 
     /**
-     * The hash length in bytes. It suffices to distinguish values because there is no incentive to create collisions.
+     * The length in bytes of the truncated hash of a row's value. A short hash suffices, because it only has to reveal
+     * accidental differences; no party gains from a collision.
      */
     private static final int HASH_BYTES = 16;
 
@@ -154,9 +155,10 @@ public final class TableDiffProtocol {
     }
 
     /**
-     * Returns the last keys of the ranges that differ. A request contains only the last key of each range, and a range
-     * is taken to start after the previous one. The first range of a request has no previous range, so it may be
-     * reported even if it is equal.
+     * Compares the request's hashes of row ranges with the local {@code rows}, and returns the last key of each range
+     * that differs. The request contains only the last key of each range, so a range is assumed to start after the
+     * preceding one. The start of the request's first range is unknown, so that range may be reported even if it is
+     * equal.
      */
     private static List<String> different(DiffRequest request, List<Row> rows) {
         List<String> different = new ArrayList<>();

@@ -19,8 +19,8 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.disk.DurableFiles;
 
 /**
- * The copy of the tables that a node keeps when it leaves its cluster, excluding that cluster's own metadata. It is
- * stored in one file, readable only by its owner, until it has been committed to the log of the next membership.
+ * The copy of the tables that a node keeps when it leaves its cluster, excluding that cluster's own metadata. The copy
+ * is stored in one file, readable only by its owner, until the node has committed it to its new stand-alone log.
  */
 final class TableExportFile {
     private static final ByteFormat FORMAT = new ByteFormat(1);
@@ -43,7 +43,13 @@ final class TableExportFile {
         file = data.resolve("join").resolve("tables");
     }
 
-    /** @param head replaces the table of the record head, whose other rows concern only the cluster that is left */
+    /**
+     * Writes the rows of the named tables to the export file.
+     *
+     * @param head the position from which the node continues to number stored records. It is exported as the only row
+     *     of {@link RecordHead#TABLE}, because the other rows of that table apply only to the cluster that the node
+     *     leaves
+     */
     void save(Tables tables, Iterable<String> names, @Nullable RecordHead head) throws IOException {
         DurableFiles.write(
                 file,
@@ -140,7 +146,11 @@ final class TableExportFile {
             return change.build();
         }
 
-        /** An import that is repeated after a crash must not move the record head back. */
+        /**
+         * Returns whether {@code row} is the exported {@link RecordHead} (the position of the latest stored record) and
+         * has already been imported. An import that is repeated after a crash skips such a row, so that the position
+         * does not move backwards.
+         */
         private static boolean isRestoredHead(Tables tables, Row row) {
             RecordHead exported = row.table().equals(RecordHead.TABLE) ? RecordHead.of(row) : null;
             RecordHead current = exported == null ? null : RecordHead.of(tables.get(row.table(), row.key()));

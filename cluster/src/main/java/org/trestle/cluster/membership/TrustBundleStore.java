@@ -68,7 +68,10 @@ public final class TrustBundleStore implements AutoCloseable {
         }
     }
 
-    /** Returns the credential with which this node joins without a token. */
+    /**
+     * Returns the credential with which this node joins a cluster without an invitation token: its certificate from the
+     * trust bundle.
+     */
     JoinCredential joinCredential() throws MembershipException {
         TrustBundle trusted = bundle;
         if (trusted == null) {

@@ -18,11 +18,17 @@ import org.trestle.cluster.state.ClusterState;
 import org.trestle.cluster.state.MemberRecord;
 
 /**
- * The names and addresses of the members. Only the Raft configuration determines membership.
+ * The names and addresses of the members. An entry here does not make a node a member; only the Raft configuration
+ * does.
  *
- * <p>A member's name and addresses are looked up in three places, in this order. The first is the temporary row that is
- * written when the member is admitted or reports a new address, and deleted once it has announced itself in the log.
- * The second is that announcement. The third is the member list file beside the log.
+ * <p>A member is looked up in three places, in this order:
+ *
+ * <ol>
+ * <li>a temporary row, which is written when the member is admitted or reports a new address, and is deleted once the
+ *     member has announced itself in the log;
+ * <li>the member's announcement in the log;
+ * <li>the member list file beside the log.
+ * </ol>
  */
 final class AddressBook {
     private final NodeId self;
@@ -52,7 +58,8 @@ final class AddressBook {
     }
 
     /**
-     * Returns the nodes to communicate with: the members, the joining nodes and, until this node is a voter, its seeds.
+     * Returns the nodes to communicate with: the members and the joining nodes. Until this node is a voter, the result
+     * also includes the members that were named to it when it was admitted.
      */
     List<AdmissionProtocol.Member> contacts(LogStatus status) {
         Set<NodeId> ids = new LinkedHashSet<>();

@@ -74,8 +74,8 @@ public final class ClusterNode implements Cluster, Membership {
      *
      * @param loops the clients' event loops, which also carry stanzas between nodes; the control plane has its own
      *     threads
-     * @param loop the one of them that notifies listeners; preferably the one that runs {@code timers}
-     * @param records receives the records that the log carries, beginning before this method completes
+     * @param loop the event loop in {@code loops} that notifies listeners; preferably the one that runs {@code timers}
+     * @param records receives the bulk data of committed changes, possibly before this method completes
      */
     public static CompletionStage<ClusterNode> open(
             ClusterSettings settings,

@@ -44,7 +44,7 @@ final class LeaderTracker {
         NodeId former = before.leader();
         boolean same = leader != null && leader.equals(former) && status.term() <= before.term();
         if (same) {
-            lastLedNanos = 0; // The leader is unchanged; it was only unknown for a moment.
+            lastLedNanos = 0; // The same leader is known again, so there was no leader change.
             return;
         }
         if (former != null && lastLedNanos == 0) {

@@ -41,7 +41,7 @@ import org.trestle.cluster.transport.TlsCredential;
  * This node as a member of one cluster: everything that runs under one identity, from opening its log to closing it.
  */
 final class LocalMember {
-    /** Keeps the logger name that operators know from earlier releases. */
+    /** The logger name differs from the class name, so that operators' existing log filters keep working. */
     private static final Logger LOG = LoggerFactory.getLogger("org.trestle.cluster.node.Life");
 
     /** Limits how long an unresponsive peer can delay this node's shutdown. */
@@ -231,7 +231,7 @@ final class LocalMember {
 
     private void file(List<AdmissionProtocol.Member> contacts) {
         if (closed) {
-            return; // This node may have switched clusters, in which case the directory belongs to the new one.
+            return; // Write nothing after closing: the directory may belong to the node's next cluster by now.
         }
         try {
             MemberListFile.write(components.directories().current, contacts);

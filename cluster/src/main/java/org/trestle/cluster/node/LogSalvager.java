@@ -65,7 +65,9 @@ final class LogSalvager {
         }
     }
 
-    /** Empties the state. The copy is deleted at the next start at the latest. */
+    /**
+     * Clears the recovered state. The temporary copy of the log is deleted no later than the next start of the node.
+     */
     CompletionStage<Void> close() {
         ReplicatedLog reading = log;
         CompletionStage<Void> closed = reading == null ? CompletableFuture.completedFuture(null) : reading.close();

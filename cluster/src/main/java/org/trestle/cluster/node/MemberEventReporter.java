@@ -23,8 +23,8 @@ record MemberEventReporter(NodeId self, String name, ClusterState state, Livenes
     public void lost(MemberRecord member, long index) {
         NodeId node = member.id();
         long epoch = state.epochs().epoch(node);
-        // This node's own loss is not reported here, because it is reported with a more precise reason when the node
-        // fences itself.
+        // Report only the loss of other members. This node reports its own outage when it fences itself, because it
+        // knows the precise reason then.
         if (!node.equals(self)) {
             listener.nodeDown(node, member.name(), epoch, liveness.downReason(node, epoch), silence(node));
         }

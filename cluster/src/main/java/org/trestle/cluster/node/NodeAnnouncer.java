@@ -16,7 +16,10 @@ import org.trestle.cluster.liveness.LivenessCommands;
 import org.trestle.cluster.state.MemberRecord;
 import org.trestle.cluster.state.NodeCommands;
 
-/** Announces this node with its currently configured name and addresses, and records its state limit. */
+/**
+ * Commits the log entry that declares this node up, with its currently configured name and addresses. Also records how
+ * much memory the node allows for the replicated state.
+ */
 final class NodeAnnouncer implements LivenessCommands {
     private static final Logger LOG = LoggerFactory.getLogger(NodeAnnouncer.class);
 
@@ -27,8 +30,8 @@ final class NodeAnnouncer implements LivenessCommands {
     private final IntSupplier level;
 
     /**
-     * Whether this process has announced an epoch before. If so, the sessions that the directory lists for this node
-     * are in this process's memory.
+     * Whether this process has already declared the node up once. If so, the sessions that the session directory lists
+     * for this node belong to this process and are still in its memory.
      */
     private volatile boolean hasAnnounced;
 
@@ -85,7 +88,10 @@ final class NodeAnnouncer implements LivenessCommands {
         return nodes.lost(node, epoch).thenAccept(result -> {});
     }
 
-    /** Why the last announcement was refused; empty when it was not. */
+    /**
+     * Returns why the cluster rejected this node's latest announcement that it is up, or an empty string if the
+     * announcement was accepted.
+     */
     String rejection() {
         return rejection;
     }

@@ -322,8 +322,8 @@ final class NodeHost implements MembershipHost {
     }
 
     /**
-     * Deletes the temporary rows that published this node's address while it joined or moved. Once the node serves, its
-     * announcement in the log contains the addresses.
+     * Deletes the temporary row that published this node's address while it was joining or changing its address. The
+     * row is obsolete once the node serves, because the log entry that declares the node up contains its addresses.
      */
     void settled() {
         Change done = MembershipRows.settled(tables(), self());

@@ -71,7 +71,8 @@ final class StatusView {
         Map<NodeId, Boolean> votes = new LinkedHashMap<>();
         log.members().forEach(member -> votes.put(member.id(), member.voting()));
         if (!votes.getOrDefault(self, false)) {
-            // This node is joining or leaving, so list the contacts that it was given.
+            // This node is not a voter, so it is joining or leaving. Its Raft configuration may be incomplete, so also
+            // list the nodes in its address book.
             localMember.addressBook().contacts(log).forEach(contact -> votes.putIfAbsent(contact.id(), true));
             votes.putIfAbsent(self, false);
         }

@@ -119,7 +119,7 @@ public final class NodeIdentity implements TransportIdentity {
                     && Pem.ecKey(KeyFiles.read(directory.resolve(KEY), REMEDY), KEY)
                             .equals(key);
         } catch (IOException unreadable) {
-            return false; // the unreadable identity is replaced completely
+            return false; // An unreadable identity counts as a different one and is replaced completely.
         }
     }
 

@@ -59,8 +59,8 @@ final class AppendHandler {
         }
         return raft.getRaftRole().onAppend(admitted).thenApply(response -> {
             if (overlap) {
-                // Discard the readers' buffers, so that the apply task, which runs later on this thread, does not read
-                // truncated entries.
+                // The append may have truncated the log. Discard the log readers' buffers, so that the apply task,
+                // which runs later on this thread, does not read truncated entries.
                 readers.refresh();
             }
             if (response.status() == RaftResponse.Status.OK && response.term() == request.term()) {
@@ -96,7 +96,10 @@ final class AppendHandler {
         apply();
     }
 
-    /** Advances the {@link SyncMark} to the commit index. Committed entries have always been flushed. */
+    /**
+     * Records in the {@link SyncMark} that the log is on disk up to the commit index. This is safe because committed
+     * entries have always been flushed.
+     */
     void markCommitted() {
         long committed = Math.min(raft.getCommitIndex(), raft.getLogWriter().getLastIndex());
         if (committed > synced.mark()) {

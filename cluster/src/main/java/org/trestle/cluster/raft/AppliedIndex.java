@@ -22,8 +22,8 @@ final class AppliedIndex {
     }
 
     /**
-     * Runs {@code task} once the entry at {@code targetIndex} is applied. The apply thread runs it directly after that
-     * entry, or is given it through {@code applyThread} if the entry is applied already.
+     * Runs {@code task} on the apply thread directly after the entry at {@code targetIndex} has been applied. If that
+     * entry is already applied, the task is submitted to {@code applyThread} immediately.
      */
     void await(long targetIndex, Runnable task, Executor applyThread) {
         synchronized (lock) {

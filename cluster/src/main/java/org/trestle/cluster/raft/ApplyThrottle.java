@@ -43,15 +43,18 @@ final class ApplyThrottle extends RaftServiceManager {
         enqueuedIndex = enqueued.getLong(this);
     }
 
-    /** Replaces the service manager that Atomix created, which has not done anything yet and stays idle. */
+    /**
+     * Installs an {@code ApplyThrottle} in place of the service manager that Atomix created. The original manager has
+     * not applied anything at this point, and stays idle afterwards.
+     */
     static void set(RaftContext raft, ThreadContextFactory sessions) throws ReflectiveOperationException {
         Field managerField = field(RaftContext.class, "stateMachine");
         Object idle = managerField.get(raft);
         Field reader = field(RaftServiceManager.class, "reader");
         ((RaftLogReader) reader.get(idle)).close();
         reader.set(idle, null); // Dropping the reader releases its buffer.
-        // The replaced manager still checks every ten seconds whether to take a snapshot. A future that never completes
-        // makes it assume that one is already in progress.
+        // The replaced service manager still checks every ten seconds whether to take a snapshot. Give it a future that
+        // never completes, so that it assumes a snapshot is in progress and starts none.
         field(RaftServiceManager.class, "compactFuture").set(idle, new CompletableFuture<Void>());
         ThreadContext applyThread =
                 (ThreadContext) field(RaftContext.class, "stateContext").get(raft);
@@ -82,7 +85,8 @@ final class ApplyThrottle extends RaftServiceManager {
     }
 
     private void enqueueMore() {
-        // Set this flag before reading the count, so that the thread that lowers the count calls this method again.
+        // Set the flag before reading the number of entries in flight. The thread that lowers that number then
+        // sees the flag and calls this method again.
         behind = enqueuedIndex < targetIndex;
         if (!behind || stepping || inFlight.get() >= MAX_READ_AHEAD_ENTRIES) {
             return;
@@ -94,7 +98,7 @@ final class ApplyThrottle extends RaftServiceManager {
         behind = enqueuedIndex < targetIndex;
         if (behind) {
             stepping = true;
-            // This task runs after these entries have been read.
+            // Continue in a new task, which runs after the tasks that read the entries enqueued above.
             raft.getThreadContext().execute(() -> {
                 stepping = false;
                 enqueueMore();

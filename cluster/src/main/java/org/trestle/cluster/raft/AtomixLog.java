@@ -172,15 +172,15 @@ final class AtomixLog implements ReplicatedLog {
     private void leaderHeard(LeaderLossDetector loss) {
         loss.leaderHeard();
         if (clock.idleDelay() > 0) {
-            // Atomix has just restarted its own election timer, which does not allow for the longer heartbeat interval
-            // of an idle cluster, so that timer must be replaced again.
+            // Atomix has just restarted its own election timer, which would expire too early for the longer heartbeat
+            // interval of an idle cluster. Replace it with a timer that allows for that interval.
             maintenance.election().onHeartbeat();
         }
     }
 
     private <T> CompletableFuture<T> send(MemberId to, Object message, Class<T> answer) {
         if (message instanceof AppendRequest request && !request.entries().isEmpty()) {
-            // Flush while the followers write, instead of after their response.
+            // Flush the leader's own log in parallel with the followers' writes, instead of after their responses.
             raft.getThreadContext().execute(this::flush);
         }
         return message instanceof PollRequest && avoidance.shouldSuppressPreVote(timers.nanos())
@@ -249,7 +249,7 @@ final class AtomixLog implements ReplicatedLog {
         RaftCodec.Envelope message;
         try {
             message = RaftCodec.decode(body);
-        } catch (RuntimeException unreadable) { // from another version, or of a class that is not allowed
+        } catch (RuntimeException unreadable) { // The message is from another release or contains a forbidden class.
             LOG.warn("A message from node={} cannot be read: {}", from, unreadable.toString());
             return CompletableFuture.failedFuture(unreadable);
         }
@@ -265,7 +265,10 @@ final class AtomixLog implements ReplicatedLog {
         maintenance.election().fire();
     }
 
-    /** Notifies the followers of a new commit index. Atomix commits nothing before this object is fully constructed. */
+    /**
+     * Notifies the followers of a new commit index. Atomix commits nothing while the constructor runs, so
+     * {@code commitNotifier} is always set by the time this is called.
+     */
     private void committed() {
         commitNotifier.notifyFollowers();
     }

@@ -9,7 +9,8 @@ import java.util.List;
  * numbers are sufficient to detect duplicates.
  *
  * @param node the node that submitted the commands
- * @param session the first Raft session that the node opened since it started; later sessions have higher numbers
+ * @param session the number of the first Raft session that the node opened after its start; it is higher after each
+ *     restart
  * @param first the number of the first command within the session, starting at 1
  * @param kind the type of the commands
  * @param commands the commands, in order

@@ -26,7 +26,7 @@ final class BatchDeduplicator {
             return null;
         }
         if (batch.session() < seen.session || batch.last() < seen.last) {
-            return NONE; // from an ended session or answered long ago, so no caller waits for the results
+            return NONE; // An old duplicate or a batch of an ended session; no caller awaits its results.
         }
         return batch.last() == seen.last ? seen.results : null;
     }

@@ -43,7 +43,7 @@ final class CachingRaftLog extends RaftLog {
     }
 
     /** Replaces the log that Atomix has opened. Must be called before the first read or write. */
-    @SuppressWarnings("unchecked") // the declared types of the fields
+    @SuppressWarnings("unchecked") // The casts match the declared types of the Atomix fields.
     static void set(RaftContext raft, ProcessHalter halt, SnapshotPolicy snapshots)
             throws ReflectiveOperationException {
         Object journal = field(RaftLog.class, "journal").get(raft.getLog());
@@ -113,7 +113,7 @@ final class CachingRaftLog extends RaftLog {
         }
 
         @Override
-        @SuppressWarnings("unchecked") // The cache only reads the entry.
+        @SuppressWarnings("unchecked") // The unchecked cast is safe because the cache only reads the entry.
         public <T extends RaftLogEntry> Indexed<T> append(T entry) {
             segmentRoller.before(entry);
             flushes.written();

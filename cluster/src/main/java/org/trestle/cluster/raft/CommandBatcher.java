@@ -151,8 +151,8 @@ final class CommandBatcher {
     }
 
     /**
-     * Called on the Raft thread when the first session has been opened. {@code first} is its cluster-wide unique
-     * number.
+     * Starts sending batches. Called on the Raft thread when this node has opened its first Raft client session.
+     * {@code first} is the cluster-wide unique number of that session.
      */
     void begin(LeaderSession opened, long first) {
         session = opened;
@@ -261,7 +261,8 @@ final class CommandBatcher {
         boolean more;
         synchronized (lock) {
             if (!queue.isEmpty() && now - queue.element().deadline > 0) {
-                // Fail the newer commands too, so that no command takes effect after an earlier one was dropped.
+                // The oldest queued command has timed out. Fail all newer queued commands too, so that no command takes
+                // effect after an earlier one was dropped.
                 unsent.addAll(queue);
                 queue.clear();
             }
@@ -272,7 +273,8 @@ final class CommandBatcher {
             sweeping = !queue.isEmpty() || !urgent.isEmpty() || !sent.isEmpty();
             more = sweeping;
         }
-        // Callers that retry do so in the order of the failures, so the older commands fail first.
+        // Fail the commands that were sent before those that were only queued. Callers retry in the order of the
+        // failures, so this preserves the order of the commands.
         unknown.forEach(waiting -> waiting.result.completeExceptionally(new ClusterUnavailableException(
                 "no quorum of the cluster answered in time; the command may have taken effect or not")));
         unsent.forEach(waiting -> {

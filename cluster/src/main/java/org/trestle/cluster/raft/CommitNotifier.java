@@ -29,7 +29,10 @@ final class CommitNotifier {
     private final PeerTransport transport;
     private final Timers timers;
 
-    /** For each member whose batch has not been answered yet, a log index at or after that batch. */
+    /**
+     * For each member that still awaits the response to a batch of commands, the log index of that batch or a later
+     * index.
+     */
     private final Map<MemberId, Long> unanswered = new HashMap<>();
 
     private boolean scheduled;

@@ -14,9 +14,10 @@ final class ElectionBackoff {
     /** A leader that lasts this long counts as stable. */
     static final Duration STABLE_TIME = Duration.ofSeconds(10);
     /**
-     * A leader that was heard within the configured timeout for this long counts as responsive. Its loss was not caused
-     * by a timeout that is too short, so the election that follows does not increase the timeouts. If every leader
-     * failure increased them, they would soon exceed the lease, and the next leader failure would fence all nodes.
+     * A leader counts as responsive once its messages have arrived within the configured election timeout for this
+     * long. The election after the loss of a responsive leader does not increase the timeouts, because short timeouts
+     * did not cause the loss. If every leader failure increased them, they would soon exceed the lease, and the next
+     * leader failure would fence all nodes.
      */
     private static final Duration RESPONSIVE_TIME = Duration.ofMillis(1500);
 
@@ -43,8 +44,8 @@ final class ElectionBackoff {
     }
 
     /**
-     * Returns the request timeout. This is the configured value, unless the election timeout has been increased beyond
-     * it, in which case it equals the election timeout.
+     * Returns the request timeout. It is normally the configured value. If backoff has raised the election timeout
+     * above that value, the election timeout is returned instead.
      */
     Duration requestTimeout() {
         Duration election = tuning.election().multipliedBy(factor);
@@ -73,8 +74,8 @@ final class ElectionBackoff {
             term = raft.getTerm();
             since = now;
         } else if (silence >= election(failedElections - 1).toNanos()) {
-            // Restart the stable period, because the next shorter election timeout would have expired during this
-            // silence.
+            // Start measuring the leader's stability again, which postpones the next reduction of the election timeout.
+            // The reduced timeout would have expired during the current gap in quorum contact.
             since = now;
         } else if (now - since >= STABLE_TIME.toNanos()) {
             failedElections = Math.max(0, failedElections - 1);

@@ -76,10 +76,9 @@ final class ElectionTimer {
     }
 
     /**
-     * Handles a lightweight heartbeat. Such a heartbeat bypasses Atomix and does not reset its election timer, which
-     * would therefore start a needless election. This method replaces that timer with one that first asks the quorum
-     * clock when the leader was last heard. The replacement lasts until Atomix restarts its own timer. Runs on an event
-     * loop.
+     * Handles a lightweight heartbeat, which bypasses Atomix and therefore does not reset Atomix's election timer. To
+     * prevent a needless election, this method replaces that timer with one that checks, on expiry, when the leader was
+     * last heard. The replacement lasts until Atomix restarts its own timer. Runs on an event loop.
      */
     void onHeartbeat() {
         if (own == null || running(raft.getRaftRole()) != own) {
@@ -96,7 +95,8 @@ final class ElectionTimer {
     }
 
     private void replace() {
-        // Without a leader, the timer belongs to an election in progress.
+        // Replace Atomix's election timer only while a leader is known. Without a leader, the timer drives an election
+        // in progress and must keep running.
         if (raft.getRaftRole() instanceof FollowerRole role
                 && raft.getLeader() != null
                 && running(role) instanceof Scheduled atomix

@@ -12,13 +12,14 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets the leader append the batches of several nodes together. A replication round costs one append request and one
- * fsync per node however many entries it carries, and Atomix puts all entries that one task appends into one round.
+ * Lets the leader append the command batches of several nodes in one replication round. A round costs one append
+ * request and one fsync per node, however many entries it carries. Atomix puts all entries that one task appends into
+ * the same round.
  *
- * <p>While several nodes are submitting batches, a round starts {@link #MAX_INTERVAL} after the previous one, or
- * {@link #MIN_INTERVAL} after it if each of those nodes has a batch waiting. A node has only one batch in flight, so
- * its further commands meanwhile collect in its next batch. A cluster that is nearly idle, or in which one node submits
- * all commands, never waits. Runs on the Raft thread.
+ * <p>While several nodes are submitting batches, a round starts {@link #MAX_INTERVAL} after the previous one. If each
+ * of those nodes already has a batch waiting, it starts after only {@link #MIN_INTERVAL}. A node has only one batch in
+ * flight, so the commands that it submits during the wait collect in its next batch. There is no wait if the cluster is
+ * nearly idle or one node submits all commands. Runs on the Raft thread.
  */
 final class GroupCommit {
     private static final Duration MIN_INTERVAL = Duration.ofMillis(3);

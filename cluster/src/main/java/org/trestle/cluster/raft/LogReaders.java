@@ -22,7 +22,7 @@ final class LogReaders {
      * Uses reflection, because Atomix does not expose its readers. An Atomix version without these fields fails here
      * immediately.
      */
-    @SuppressWarnings("unchecked") // the declared types of the fields
+    @SuppressWarnings("unchecked") // The casts match the declared types of the Atomix fields.
     LogReaders(RaftContext raft) {
         this.raft = raft;
         try {

@@ -40,7 +40,7 @@ final class RaftHandler {
     /** Sent by a node that has just started. A leader responds with a heartbeat. */
     static final String MEMBER_STARTED = "hello";
 
-    /** Keeps the logger name that operators know from earlier releases. */
+    /** The logger name differs from the class name, so that operators' existing log filters keep working. */
     private static final Logger LOG = LoggerFactory.getLogger("org.trestle.cluster.raft.RaftDoor");
 
     private final RaftContext raft;

@@ -26,7 +26,7 @@ import org.trestle.cluster.log.StateMachine;
  * index, because several commands share one Raft log entry.
  */
 final class ReplicatedMachine {
-    /** Keeps the logger name that operators know from earlier releases. */
+    /** The logger name differs from the class name, so that operators' existing log filters keep working. */
     private static final Logger LOG = LoggerFactory.getLogger("org.trestle.cluster.raft.Replica");
     /**
      * The number of removed node IDs that are remembered so that they cannot join again. A node whose ID has been
