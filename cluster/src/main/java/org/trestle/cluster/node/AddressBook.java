@@ -59,7 +59,7 @@ final class AddressBook {
 
     /**
      * Returns the nodes to communicate with: the members and the joining nodes. Until this node is a voter, the result
-     * also includes the members that were named to it when it was admitted.
+     * also includes the nodes in the member list file.
      */
     List<AdmissionProtocol.Member> contacts(LogStatus status) {
         Set<NodeId> ids = new LinkedHashSet<>();

@@ -15,7 +15,10 @@ import java.lang.reflect.Method;
  * keep-alives of an idle cluster need weeks to fill one, so every start would replay them all. Runs on the Raft thread.
  */
 final class IdleSegmentRoller {
-    /** Three idle nodes write this many entries in three hours. */
+    /**
+     * The minimum number of entries that a log segment must have before it is rolled early. The keep-alives of three
+     * idle nodes produce this many in three hours.
+     */
     static final int ENTRIES = 1_000;
 
     /** This many consecutive keep-alives mean that the cluster is idle. */

@@ -14,12 +14,16 @@ import org.trestle.cluster.log.LogTuning;
 import org.trestle.cluster.time.Timers;
 
 /**
- * Makes a follower start an election before the election timeout if the leader refuses connections or
- * {@linkplain QuorumClock#leaderLags lags}. Followers take turns, so that they do not split the vote. Thread-safe.
+ * Makes a follower start an election before the election timeout if the leader refuses connections or its messages
+ * {@linkplain QuorumClock#leaderLags arrive too late}. The followers start their elections one after another, so that
+ * they do not split the vote. Thread-safe.
  */
 final class LeaderLossDetector {
     private static final Duration TURN = Duration.ofMillis(60);
-    /** Number of times that a leader is checked again if it refused a connection but was heard afterwards. */
+    /**
+     * The maximum number of times that a follower re-examines a leader that refused a connection but whose messages
+     * still arrived afterwards.
+     */
     private static final int CHECKS = 3;
 
     private final Timers timers;
@@ -50,7 +54,7 @@ final class LeaderLossDetector {
         context = raft;
     }
 
-    /** Returns true from the moment the last leader refused a connection until a leader is heard again. */
+    /** Returns whether the last known leader has refused a connection and no leader has been heard since. */
     boolean leaderRefuses() {
         return refused != null;
     }
@@ -71,7 +75,9 @@ final class LeaderLossDetector {
         }
     }
 
-    /** Returns the leader if it lags, otherwise null. */
+    /**
+     * Returns the leader if its messages arrive so late that this follower's lease is about to expire, otherwise null.
+     */
     private @Nullable RaftMember lagging(RaftContext raft) {
         return raft.getState() == RaftContext.State.READY && clock.leaderLags(timers.nanos(), raft.getElectionTimeout())
                 ? raft.getLeader()
@@ -100,9 +106,9 @@ final class LeaderLossDetector {
     }
 
     /**
-     * Starts an election unless the leader is alive. Messages that the leader sent before it exited may arrive after
-     * the refused connection, so the leader counts as alive only if its messages keep arriving. That check is
-     * unnecessary if all its connections are closed, because no more messages can arrive.
+     * Starts an election after the leader refused a connection, once it is clear that the leader is gone. If all
+     * connections to the leader were closed as by a process exit, the election starts at once. Otherwise this method
+     * waits for the leader to fall silent, because a recent message may have been sent before the leader exited.
      */
     private void elect(RaftContext raft, MemberId node, long term, int checks) {
         RaftMember leader = raft.getLeader();

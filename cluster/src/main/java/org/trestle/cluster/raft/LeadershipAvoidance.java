@@ -3,9 +3,9 @@ package org.trestle.cluster.raft;
 import java.time.Duration;
 
 /**
- * Keeps a node that is about to stop from leading unless no other node can. The node leaves the first elections to the
- * others, and transfers leadership if it wins one anyway. Runs on the Raft thread, except for {@link #set}, which is
- * thread-safe.
+ * Keeps a node that is about to stop from leading unless no other node can. The node suppresses its own candidacy at
+ * the start of an election, and transfers leadership if it is elected anyway. Runs on the Raft thread, except for
+ * {@link #set}, which is thread-safe.
  */
 final class LeadershipAvoidance {
     /** A pre-vote that starts this long after the previous one belongs to a new election. */

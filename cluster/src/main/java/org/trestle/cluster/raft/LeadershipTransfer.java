@@ -21,7 +21,10 @@ import org.trestle.cluster.time.Timers;
  * they may grant votes, and asks the most up-to-date voter to start an election. Runs on the Raft thread.
  */
 final class LeadershipTransfer {
-    /** Message from the leader to the other voters: they may grant votes now. */
+    /**
+     * The message with which a leader that is transferring leadership tells the other voters to stop refusing votes on
+     * its account.
+     */
     static final String RELEASE = "release";
     /** Message from the leader to its successor: start an election now. */
     static final String START_ELECTION = "stand";
@@ -142,7 +145,10 @@ final class LeadershipTransfer {
         });
     }
 
-    /** Called on a follower when the leader allows it to grant votes. */
+    /**
+     * Called on a follower when the leader announces a leadership transfer, after which the follower may vote for
+     * another node.
+     */
     void onRelease(MemberId from, long term) {
         if (isLeader(from, term)) {
             clock.giveUpLeader();

@@ -18,10 +18,10 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerTransport;
 
 /**
- * Lightweight heartbeats for a leader with no entries to replicate. The heartbeat and its response are one-way
- * messages, handled on the event loop that reads them, whereas an Atomix request wakes three threads on each node. A
- * member that lacks entries or does not respond gets a full Atomix heartbeat. So does every member occasionally, to
- * keep Atomix's bookkeeping current.
+ * Sends lightweight heartbeats while the leader has no entries to replicate. Such a heartbeat and its response are
+ * one-way messages, handled on the event loop that reads them, whereas an Atomix request wakes three threads on each
+ * node. A member that lacks entries or does not respond gets a full Atomix heartbeat. Every member also gets a full
+ * heartbeat occasionally, to keep Atomix's bookkeeping current.
  */
 final class LightweightHeartbeats {
     private static final String HEARTBEAT = "beat";
@@ -29,12 +29,15 @@ final class LightweightHeartbeats {
     /** Every this many rounds, each member gets a full Atomix heartbeat. */
     private static final int FULL_HEARTBEAT_EVERY = 30;
     /**
-     * The number of election timeouts for which the cluster must have been idle, with all members responding normally,
-     * before the longer heartbeat interval is used. The wait is needed because a late pre-vote response restarts
-     * Atomix's own election timer, which does not allow for the longer interval.
+     * How long, in election timeouts, the cluster must be idle with all members responding before the leader switches
+     * to the longer heartbeat interval. The wait lets late pre-vote responses arrive first. Such a response restarts
+     * Atomix's own election timer, which would expire too early for the longer interval.
      */
     private static final int STABLE_TIMEOUTS = 10;
-    /** The last field of a response. It signals that this member honors the idle interval that the leader announces. */
+    /**
+     * The value of the last field of a heartbeat response. It tells the leader that this follower tolerates the longer
+     * heartbeat interval that the leader announces in an idle cluster.
+     */
     private static final long SUPPORTS_IDLE_DELAY = 1;
     /** A member that has missed this many heartbeats gets a full Atomix heartbeat. */
     private static final int MAX_MISSED = 2;
@@ -110,8 +113,8 @@ final class LightweightHeartbeats {
                 transport.send(
                         from, ANSWER, message(3).writeLong(term).writeLong(sent).writeLong(SUPPORTS_IDLE_DELAY));
             }
-            // A node that does not follow the sender does not answer. The sender then falls back to a full Atomix
-            // heartbeat, whose response tells it why.
+            // A node that is not the sender's follower does not answer. The sender then falls back to a full Atomix
+            // heartbeat, and learns the node's term from that response.
         });
         transport.onMessage(ANSWER, (from, body) -> {
             if (body.readableBytes() >= 2 * Long.BYTES && body.readLong() == raft.getTerm() && leads()) {
@@ -132,8 +135,9 @@ final class LightweightHeartbeats {
     }
 
     /**
-     * Returns whether this node is a follower of the sender. A former leader may know its successor and the new term
-     * and still have the leader role, until an Atomix request makes it a follower.
+     * Returns whether this node is a follower of the sender in {@code term}. The role must be checked as well as the
+     * leader and the term, because a deposed leader keeps its role until an Atomix request arrives, even if it already
+     * knows its successor.
      */
     private boolean follows(NodeId from, long term) {
         RaftMember leader = raft.getLeader();
@@ -194,7 +198,8 @@ final class LightweightHeartbeats {
         if (answered == null || overdue(answered, now) || rounds % FULL_HEARTBEAT_EVERY == 0 || isBehind(member)) {
             return false;
         }
-        // Atomix steps down if it records no responses for a while.
+        // Record the lightweight response in Atomix too, because Atomix makes the leader step down if it sees no
+        // responses for a while.
         member.setResponseTime(
                 System.currentTimeMillis() - Duration.ofNanos(now - answered).toMillis());
         return true;

@@ -19,7 +19,10 @@ final class LogFlusher {
     private final SegmentedJournal<?> journal;
     private final ProcessHalter halt;
 
-    /** Initially true, because writes of the previous process may still be only in the page cache. */
+    /**
+     * Whether there are unflushed writes. Initially true, because writes of the previous process may still be only in
+     * the page cache.
+     */
     private boolean written = true;
 
     private long syncedSegment;

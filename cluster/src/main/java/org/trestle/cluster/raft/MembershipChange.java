@@ -33,7 +33,10 @@ import org.trestle.cluster.time.Timers;
 final class MembershipChange {
     private static final Logger LOG = LoggerFactory.getLogger(MembershipChange.class);
     private static final Duration RETRY_DELAY = Duration.ofMillis(50);
-    /** Number of times that the leader may fail to confirm the promotion to voter before it is requested again. */
+    /**
+     * How many checks may find this node's promotion to voter unconfirmed by the leader before the node requests the
+     * promotion again.
+     */
     private static final int MAX_UNCONFIRMED_CHECKS = 10;
 
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -212,9 +215,9 @@ final class MembershipChange {
 
         /**
          * Requests a change of this node's member type. The request must state the index and term of the current
-         * configuration. The local copy of the configuration may have the wrong term, because a leader sends
-         * configurations to its followers under its own term. This method therefore first sends a join request, whose
-         * response contains the leader's configuration.
+         * configuration, so this method first obtains them from the leader's response to a join request. The local copy
+         * of the configuration cannot be used: a leader sends configurations to its followers under its own term, so
+         * the copy may have the wrong term.
          */
         private void become(RaftMember.Type type) {
             sendRequest(

@@ -38,8 +38,8 @@ final class PreVotePolicy {
     private final Predicate<MemberId> abandoned;
 
     /**
-     * The time until which this node refuses to support candidates that come after it in the fixed order in which
-     * followers start elections, so that the election that this node has started can finish first.
+     * The time until which this node gives its own candidacy precedence. Until then it does not grant pre-votes to
+     * candidates with a higher node ID, so that its own election can finish first.
      */
     private long candidacyUntil;
 
@@ -60,8 +60,8 @@ final class PreVotePolicy {
     }
 
     /**
-     * Records that this node starts an election at its position in the {@linkplain LeaderLossDetector order of the
-     * followers}.
+     * Records that this node has started an election after losing its leader. For a short time it then takes precedence
+     * over candidates that come later in the {@linkplain LeaderLossDetector order of the followers}.
      */
     void beginCandidacy() {
         candidacyUntil = timers.nanos() + raft.getElectionTimeout().toNanos();
@@ -91,9 +91,10 @@ final class PreVotePolicy {
     }
 
     /**
-     * Returns whether the candidate comes after this node in the order in which followers start elections, but began
-     * its pre-vote before it received this node's, as happens on a busy host. If both granted each other's pre-votes,
-     * they would split the vote. A candidate with a longer log is not delayed, because it would not vote for this node.
+     * Returns whether the candidate must yield to this node's own election. Followers start elections in the order of
+     * their IDs, but on a busy host a later one may begin its pre-vote before it has received this node's. If both
+     * granted each other's pre-votes, they would split the vote. A candidate with a more up-to-date log need not yield,
+     * because it would not vote for this node.
      */
     private boolean hasLaterTurn(PollRequest request) {
         Indexed<RaftLogEntry> last = raft.getLogWriter().getLastEntry();
@@ -114,8 +115,8 @@ final class PreVotePolicy {
     }
 
     /**
-     * Defers the response until the leader has been silent long enough, this node has detected its loss, or {@code end}
-     * is reached.
+     * Defers the response to a pre-vote request until the leader has been silent for {@code timeoutNanos}, this node
+     * has detected the leader's loss, or the deadline {@code end} is reached.
      */
     private void await(PollRequest request, long timeoutNanos, long end, CompletableFuture<PollResponse> later) {
         if (silence() >= timeoutNanos || isLeaderGone()) {

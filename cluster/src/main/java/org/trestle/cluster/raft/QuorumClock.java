@@ -17,9 +17,9 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class QuorumClock {
     /**
-     * The age of the leader's last quorum contact, in election timeouts, at which followers treat the leader as lost.
-     * The leader steps down by itself one timeout later, but the followers do not wait for that, because the news may
-     * take much longer to reach them.
+     * Followers treat the leader as lost when its last known quorum contact is this many election timeouts old. The
+     * leader itself steps down one timeout later. Followers do not wait for that, because a delayed link may take much
+     * longer to tell them.
      */
     private static final int MAX_LAG_TIMEOUTS = 3;
 
@@ -31,7 +31,9 @@ final class QuorumClock {
     private final AtomicLong lastQuorumContact = new AtomicLong();
     private volatile long started;
     private volatile boolean leading;
-    /** The last time since this node became leader at which it was the only voter, and thus a quorum by itself. */
+    /**
+     * The last time during the current leadership at which this node was the only voter, and thus a quorum by itself.
+     */
     private volatile long lastSoleVoterNanos;
 
     /** Records that {@code member} answered a request that this leader sent at {@code sent}. */
@@ -40,8 +42,9 @@ final class QuorumClock {
     }
 
     /**
-     * Returns the send time of the latest request that the member has answered. If it has not answered yet, returns
-     * {@code heard}, or the start of this leadership if {@code heard} is 0 (unknown).
+     * Returns the send time of the latest request that the member has answered. If the member has answered none,
+     * returns {@code heard}, the time of the last traffic from it. If that is 0 (unknown) too, returns the time at
+     * which this node became leader.
      */
     long answered(MemberId member, long heard) {
         return acks.getOrDefault(member, heard == 0 ? started : heard);
@@ -80,10 +83,10 @@ final class QuorumClock {
     }
 
     /**
-     * Returns whether the leader's messages arrive so late, for example on a saturated link, that this follower's lease
-     * will expire although it still hears the leader. That is the case if the last known quorum contact is between
-     * {@link #MAX_LAG_TIMEOUTS} and twice that many election timeouts old. An even older contact does not count as lag,
-     * because it means that this node itself has been disconnected or paused.
+     * Returns whether the leader's messages still arrive, but so late that this follower's lease will expire, for
+     * example on a saturated link. The test is that the last known quorum contact is between {@link #MAX_LAG_TIMEOUTS}
+     * and twice that many election timeouts old. An even older contact means that this node itself was disconnected or
+     * paused, so the result is then false.
      */
     boolean leaderLags(long now, Duration election) {
         long lag = now - lastQuorumContact.get() - 2 * idleDelay;

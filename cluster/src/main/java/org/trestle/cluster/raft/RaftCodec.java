@@ -5,10 +5,10 @@ import io.atomix.utils.serializer.Serializer;
 import java.nio.ByteBuffer;
 
 /**
- * Encodes a Raft message as a version, two metadata fields, and the message in Atomix's serialization, which accepts
- * only the classes of its protocol. Between nodes that both read it, the most frequent messages have a second version,
- * which {@link CompactRaftCodec} encodes. A node offers that version in each request, and uses it in its own requests
- * once a response has had it.
+ * Encodes Raft messages. A message consists of a format version, two metadata fields, and the body. The body normally
+ * uses Atomix's serialization, which accepts only the classes of its protocol. The most frequent messages also have a
+ * compact format ({@link CompactRaftCodec}). Each request states that its sender can read the compact format, and a
+ * node sends compact requests to a peer once that peer has sent it a compact response.
  */
 final class RaftCodec {
     static final byte VERSION = 1;
@@ -43,7 +43,10 @@ final class RaftCodec {
                 .array();
     }
 
-    /** Encodes a message in the compact version if the receiver reads that version and the message has one. */
+    /**
+     * Encodes a message in the compact format if the receiver can read that format and the message type supports it.
+     * Otherwise uses Atomix's serialization.
+     */
     static byte[] encode(Envelope envelope, boolean receiverReadsCompact) {
         ByteBuffer compact = receiverReadsCompact ? CompactRaftCodec.encode(envelope.message()) : null;
         if (compact == null) {

@@ -98,7 +98,8 @@ final class RaftHandler {
             CompletableFuture<?> admitted = admit(from, message);
             if (message.message() instanceof CommandRequest) {
                 dependencies.commitNotifier.appended(from);
-                // The command is committed by now. Advance the SyncMark before responding.
+                // When the future completes, the command is committed. Record on disk (in the SyncMark) that the log is
+                // durable up to this entry before responding.
                 admitted.whenCompleteAsync(
                         (response, error) -> {
                             dependencies.commitNotifier.answered(from);
@@ -213,7 +214,7 @@ final class RaftHandler {
             return raft.getRaftRole().onLeave(request);
         }
         if (leaving.equals(raft.getCluster().getMember().memberId())) {
-            dependencies.leadershipTransfer.begin(); // a leader does not remove itself; its successor does
+            dependencies.leadershipTransfer.begin(); // Transfer leadership first; the next leader removes this node.
             return CompletableFuture.failedFuture(
                     new IllegalStateException("the leader hands over before it leaves; ask the next leader"));
         }

@@ -27,7 +27,7 @@ import org.trestle.cluster.transport.PeerTransport;
 /** Sends Raft messages, each with an explicit timeout, and records the responses in the quorum clock. Thread-safe. */
 final class RaftLink implements RaftProtocolAdapter.Sender {
     static final String SUBJECT = "raft";
-    /** The response to a node that is no longer a member. */
+    /** The response that tells the sender of a Raft message that it has been removed from the cluster. */
     static final String RETIRED = "retired";
 
     private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(2);
@@ -94,8 +94,9 @@ final class RaftLink implements RaftProtocolAdapter.Sender {
     }
 
     /**
-     * Drops the response to a leader's request if the term has ended. Atomix resets its count of in-flight requests per
-     * member in each term, but also decrements it for responses from earlier terms. With a negative count it sends no
+     * Wraps the future of a leader's request so that it never completes if {@code term} has ended when the response
+     * arrives. This works around an Atomix bug. Atomix resets its count of in-flight requests per member in each term,
+     * but decrements it for responses from earlier terms too. The count then becomes negative, and Atomix stops sending
      * heartbeats.
      */
     private <T> CompletableFuture<T> inTerm(long term, CompletableFuture<T> answered) {
@@ -140,7 +141,7 @@ final class RaftLink implements RaftProtocolAdapter.Sender {
                 .toCompletableFuture()
                 .whenComplete((bytes, failure) -> {
                     if (failure != null) {
-                        compactReaders.remove(to); // The member may have been restarted with an earlier release.
+                        compactReaders.remove(to); // Stop using the compact format: the member may now run an older release.
                     } else if (RaftCodec.isCompact(bytes)) {
                         compactReaders.add(to);
                     }
@@ -189,9 +190,10 @@ final class RaftLink implements RaftProtocolAdapter.Sender {
     }
 
     /**
-     * Returns the time since this leader's last contact with a quorum or, if that is longer, since its last contact
-     * with the member. The member renews its lease from this value. A member that the leader cannot hear will be
-     * declared lost, so it must not keep its lease just because it hears the leader.
+     * Returns the age of the quorum contact that this leader reports to member {@code to}, which renews its lease from
+     * that value. It is the time since the leader last heard a quorum or last heard this member, whichever is longer.
+     * Thus a member that hears the leader but cannot reach it loses its lease, as it must, because the leader will
+     * declare it lost.
      */
     long quorumAge(RaftContext raft, MemberId to) {
         long now = timers.nanos();
@@ -230,8 +232,8 @@ final class RaftLink implements RaftProtocolAdapter.Sender {
             clock.acknowledged(from, sent);
         }
         if (RaftSafetyGuards.wantsSnapshot(request, response)) {
-            // The member rejected entries that follow a gap in its log. It lacks the snapshot that Atomix believes it
-            // has sent.
+            // The member rejected entries that would leave a gap in its log, so it lacks the snapshot that Atomix
+            // believes it has sent. Make Atomix send the snapshot again.
             raft.getThreadContext().execute(() -> {
                 RaftMemberContext member = raft.getCluster().getMemberState(from);
                 if (member != null) {

@@ -49,8 +49,8 @@ final class RaftSafetyGuards {
         long first = request.prevLogIndex() + 1;
         RaftLogEntry head = request.entries().get(0);
         if (has(first, head.term())) {
-            // This node has that entry, so nothing must be discarded. Convert it to an ordinary request that starts one
-            // entry later.
+            // This node already has the request's first entry, so its log need not be discarded. Turn the request into
+            // an ordinary append that starts after that entry.
             List<RaftLogEntry> rest =
                     request.entries().subList(1, request.entries().size());
             return append(request, first, head.term(), rest, request.commitIndex());
@@ -67,8 +67,9 @@ final class RaftSafetyGuards {
     }
 
     /**
-     * Builds the response to a rejected request. If this node's log extends beyond the request's previous index, the
-     * response makes the leader continue after this node's last entry. Otherwise it makes the leader send its snapshot.
+     * Builds the response to an append request that these guards rejected. If this node's log extends beyond the
+     * request's {@code prevLogIndex}, the response makes the leader continue after this node's last entry. Otherwise it
+     * makes the leader send its snapshot.
      */
     AppendResponse refusal(AppendRequest refused, AppendResponse response) {
         long last = raft.getLogWriter().getLastIndex();

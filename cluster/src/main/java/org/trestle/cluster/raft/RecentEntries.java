@@ -52,7 +52,7 @@ final class RecentEntries {
         if (index == last.index()) {
             return last;
         }
-        // Readers are usually close to the end.
+        // Search from the newest entry, because readers usually ask for recent entries.
         var newestFirst = entries.descendingIterator();
         Indexed<RaftLogEntry> found = newestFirst.next();
         while (found.index() > index) {

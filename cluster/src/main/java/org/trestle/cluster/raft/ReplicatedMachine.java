@@ -29,8 +29,8 @@ final class ReplicatedMachine {
     /** The logger name differs from the class name, so that operators' existing log filters keep working. */
     private static final Logger LOG = LoggerFactory.getLogger("org.trestle.cluster.raft.Replica");
     /**
-     * The number of removed node IDs that are remembered so that they cannot join again. A node whose ID has been
-     * dropped from that list is rejected only because it is not in the transport's address book.
+     * The number of removed node IDs that are remembered so that they cannot join again. Older IDs are forgotten; the
+     * transport still rejects such a node because it is not in the address book.
      */
     static final int RETIRED_LIMIT = 1024;
 
@@ -127,8 +127,9 @@ final class ReplicatedMachine {
     }
 
     /**
-     * Captures the current state and stores it for {@link #captured}. Atomix requests the state and then the snapshot
-     * file within one call on the same thread.
+     * Captures the current state for a snapshot and keeps it in a thread-local variable, from which {@link #captured}
+     * takes it. This works because Atomix first requests the state and then creates the snapshot file, both within one
+     * call on the same thread.
      */
     void capture() {
         try {

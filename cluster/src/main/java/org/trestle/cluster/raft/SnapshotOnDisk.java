@@ -153,7 +153,8 @@ final class SnapshotOnDisk extends Snapshot {
             channel.write(ByteBuffer.wrap(new byte[] {1}), LOCKED_AT);
             channel.force(true);
             channel.close();
-            // If a snapshot at this index or a later one already exists, Atomix deletes this one, so it is not renamed.
+            // Give the file its final name only if no snapshot at this or a later index exists. Otherwise Atomix
+            // deletes this snapshot.
             if (!files.has(index())) {
                 file = Files.move(file, finalFile, StandardCopyOption.ATOMIC_MOVE);
                 DurableFiles.force(finalFile.resolveSibling(""));

@@ -38,7 +38,7 @@ final class StateMachineService implements PrimitiveService {
 
     @Override
     public void backup(BackupOutput output) {
-        replica.capture(); // SnapshotOnDisk appends the captured state to Atomix's own data.
+        replica.capture(); // Write nothing here; SnapshotOnDisk appends the captured state later.
     }
 
     @Override
@@ -64,7 +64,7 @@ final class StateMachineService implements PrimitiveService {
     }
 
     @Override
-    @SuppressWarnings("rawtypes") // as Atomix declares it
+    @SuppressWarnings("rawtypes") // Atomix declares this method with a raw type.
     public void register(Session session) {}
 
     @Override

@@ -21,7 +21,7 @@ final class StateMachineType implements PrimitiveType, PrimitiveTypeRegistry {
     static final String NAME = "trestle";
     static final String SERVICE = "state";
 
-    // Opening a session fails silently if the class of its configuration is not registered.
+    // The configuration class must be registered for serialization. Otherwise opening a Raft session fails silently.
     private static final Namespace NAMESPACE = Namespace.builder()
             .register(Namespaces.BASIC)
             .nextId(Namespaces.BEGIN_USER_CUSTOM_ID)

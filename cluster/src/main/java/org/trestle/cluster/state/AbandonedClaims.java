@@ -4,8 +4,8 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * Binds and attaches that were reported to their callers as failed although their outcome was unknown. If the log
- * applies one of them later, it is undone.
+ * Tracks the session binds and component attaches that were reported to their callers as failed although they may still
+ * be committed. If the log applies one of them later, it is undone.
  */
 final class AbandonedClaims {
     /**

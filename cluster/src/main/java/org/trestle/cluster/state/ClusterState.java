@@ -145,15 +145,16 @@ public final class ClusterState implements StateMachine {
     }
 
     /**
-     * Applies the outcome of a node command. {@code startsNewEpoch} is true if this entry starts the node's next epoch.
+     * Applies the outcome of a command that declares a node up, lost or removed. {@code startsNewEpoch} is true if the
+     * command starts the node's next epoch.
      */
     private Reply node(NodeId node, NodeView.Outcome outcome, boolean startsNewEpoch) {
         return node(node, outcome, standbyOf(node), startsNewEpoch);
     }
 
     /**
-     * Applies the outcome of a node command. {@code holder} is the node on which the sessions of the ended epoch await
-     * resumption, or null if they end.
+     * Applies the outcome of a command that declares a node up, lost or removed. If the command ends the node's epoch,
+     * its sessions await resumption on node {@code holder}, or end if {@code holder} is null.
      */
     private Reply node(NodeId node, NodeView.Outcome outcome, @Nullable NodeId holder, boolean startsNewEpoch) {
         Runnable ended = outcome.ends()
@@ -187,12 +188,18 @@ public final class ClusterState implements StateMachine {
         records.level(level());
     }
 
-    /** Sets the receiver of the records that the log carries. Call before the log is opened. */
+    /**
+     * Sets the receiver of the records (bulk data that is stored outside the replicated state) in committed changes.
+     * Call before the log is opened.
+     */
     public void recordSink(RecordSink sink) {
         records.sink(sink);
     }
 
-    /** Returns the head with which this node continues if it leaves its cluster, or null if there is none. May block. */
+    /**
+     * Returns the position from which this node continues to number stored records (bulk data outside the replicated
+     * state) if it leaves its cluster. Returns null if no record has been committed yet. May block.
+     */
     public @Nullable RecordHead forkRecords(long history) throws IOException {
         RecordHead current;
         synchronized (applying) {
@@ -333,7 +340,8 @@ public final class ClusterState implements StateMachine {
     }
 
     /**
-     * Returns the last entry that is visible and has been reported to listeners; 0 initially and after {@link #reset}.
+     * Returns the index of the last log entry whose effects are visible and have been reported to listeners. It is 0
+     * initially and after {@link #reset}.
      */
     public long appliedIndex() {
         return appliedIndex;

@@ -14,9 +14,11 @@ sealed interface Command {
     record WriteInEpoch(NodeId node, long epoch, Change change) implements Command {}
 
     /**
-     * A {@link Write} or {@link WriteInEpoch} whose change carries records. Requires feature level 5.
+     * A {@link Write} or {@link WriteInEpoch} whose change also carries records, which are bulk data stored outside the
+     * replicated state. Requires feature level 5.
      *
-     * @param seed random bytes that start the record sequence if it does not exist yet; otherwise empty
+     * @param seed random bytes that identify the record sequence if these are the cluster's first records; otherwise
+     *     empty
      */
     record WriteRecords(Command write, byte[] seed) implements Command {
         Change change() {
@@ -31,9 +33,10 @@ sealed interface Command {
             implements Command {}
 
     /**
-     * A bind that fails if the JID is in use, except by one given session.
+     * Binds a full JID only if it is free or belongs to the session {@code replaceable}.
      *
-     * @param replaceable the session that may be replaced, or the binding session itself if there is none
+     * @param replaceable the ID of the session that may be replaced; the ID of the new session itself if none may be
+     *     replaced
      */
     record BindFree(Bind bind, String replaceable) implements Command {}
 
@@ -44,8 +47,8 @@ sealed interface Command {
     record Move(NodeId node, long epoch, String account, String resource, String session) implements Command {}
 
     /**
-     * A move that applies only if the session is still where the moving node saw it, so that only one of two concurrent
-     * moves succeeds. Requires feature level 5.
+     * Moves a session only if it is still on node {@code holder} and still has the given {@code waiting} state. Of two
+     * concurrent moves, only one therefore succeeds. Requires feature level 5.
      */
     record MoveFrom(Move move, NodeId holder, boolean waiting) implements Command {}
 
@@ -59,8 +62,9 @@ sealed interface Command {
     record NodeUp(MemberRecord member) implements Command {}
 
     /**
-     * Like {@link NodeUp}, from a process that was fenced and still holds its sessions in memory. Unless the node was
-     * declared lost, the sessions await resumption on the node itself and not on its standby. Requires feature level 5.
+     * Starts a new epoch like {@link NodeUp}, for a process that was fenced but still has its sessions in memory. The
+     * sessions then await resumption on the node itself. If the node was declared lost in the meantime, they await it
+     * on the standby instead. Requires feature level 5.
      */
     record NodeRecovered(MemberRecord member) implements Command {}
 

@@ -4,13 +4,16 @@ import java.util.HexFormat;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.trestle.cluster.api.NodeId;
 
-/** Shares the node IDs that commands and snapshots contain, so that not every session has its own copy. Thread-safe. */
+/**
+ * Interns the node IDs that are decoded from commands and snapshots, so that sessions share one instance per node.
+ * Thread-safe.
+ */
 final class DecodedNodeIds {
     private static final int SLOTS = 1024;
 
     private record Entry(long number, NodeId id) {}
 
-    /** An ID replaces any other one that has the same slot. */
+    /** A fixed-size cache of recently decoded IDs. A new ID evicts the one that hashes to the same slot. */
     private static final AtomicReferenceArray<Entry> RECENT = new AtomicReferenceArray<>(SLOTS);
 
     private DecodedNodeIds() {}

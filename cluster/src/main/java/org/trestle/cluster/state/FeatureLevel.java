@@ -58,7 +58,7 @@ final class FeatureLevel {
 
         private volatile @Nullable Entry last;
 
-        @SuppressWarnings("ReferenceEquality") // Both arguments are immutable, and a change replaces them.
+        @SuppressWarnings("ReferenceEquality") // Identity suffices, because both arguments are immutable.
         int get(List<MemberRecord> members, SortedRows rows) {
             Entry entry = last;
             if (entry == null || entry.members() != members || entry.rows() != rows) {

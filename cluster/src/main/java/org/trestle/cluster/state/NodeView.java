@@ -38,7 +38,8 @@ final class NodeView implements NodeEpochs {
     final Listeners<NodeListener> listeners = new Listeners<>();
 
     /**
-     * The effect of an entry, reported to listeners after all views have been updated.
+     * The effect of a log entry that declares a node up, lost or removed. Listeners are notified of it after all views
+     * have been updated.
      *
      * @param ends whether the entry ends the node's epoch, and with it the node's bindings
      * @param begins the task that records the node's next epoch; it runs after the bindings of the ended epoch have

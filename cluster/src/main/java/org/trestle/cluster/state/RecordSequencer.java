@@ -11,8 +11,9 @@ import org.trestle.cluster.api.RecordSink;
 import org.trestle.cluster.api.Row;
 
 /**
- * Numbers the records of applied changes and passes them to the {@link RecordSink}. Only the {@link RecordHead} enters
- * the replicated state, so neither the heap nor a snapshot grows with the records.
+ * Numbers the records (bulk data) of applied changes and passes them to the {@link RecordSink}. The replicated state
+ * stores only the position of the latest record ({@link RecordHead}), so neither the heap nor a snapshot grows with the
+ * records.
  */
 final class RecordSequencer {
     private static final byte[] NO_SEED = new byte[0];
@@ -21,7 +22,10 @@ final class RecordSequencer {
     private volatile RecordSink sink = RecordSink.NONE;
     private volatile boolean supported;
 
-    /** Whether the head is being advanced by records. Apply thread only. */
+    /**
+     * Whether the {@link RecordHead} row is being rewritten because records were applied, as opposed to being replaced
+     * by a snapshot or an import. Used only on the apply thread.
+     */
     private boolean advancing;
 
     RecordSequencer(TableView tables) {
@@ -41,7 +45,10 @@ final class RecordSequencer {
         supported = level >= Cluster.RESOURCE_LIMITS;
     }
 
-    /** Returns whether all members understand commands with records. Thread-safe. */
+    /**
+     * Returns whether all members understand commands that carry records (bulk data for the {@link RecordSink}).
+     * Thread-safe.
+     */
     boolean isSupported() {
         return supported;
     }

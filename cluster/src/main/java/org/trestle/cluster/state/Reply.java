@@ -24,7 +24,7 @@ record Reply(Status status, long index, String detail) {
         NOTHING(1),
         /** A row did not have the expected version. */
         CONFLICT(2),
-        /** The claiming node has since been declared lost or has started a new epoch. */
+        /** The node that requested the bind or attach has since been declared lost or has started a new epoch. */
         DEPOSED(3),
         /** Another member that is up has this cluster address. */
         ADDRESS_TAKEN(4),
@@ -73,7 +73,7 @@ record Reply(Status status, long index, String detail) {
             DataInputStream in = new DataInputStream(new ByteArrayInputStream(reply));
             int code = in.readUnsignedByte();
             long index = StateEncoding.number(in, Long.MAX_VALUE);
-            int left = in.available(); // readAllBytes() would allocate 8 KiB per reply
+            int left = in.available(); // Avoid readAllBytes(), which would allocate 8 KiB per reply.
             String detail = new String(reply, reply.length - left, left, StandardCharsets.UTF_8);
             Status status = Status.of(code);
             return status == null

@@ -206,9 +206,10 @@ final class SessionView {
     }
 
     /**
-     * Removes the node's bindings and attachments. If there is a standby, the sessions move there and await resumption.
-     * Sessions that already awaited resumption on the node end unless {@code keepWaiting} is set, because no other node
-     * has their replicas. The returned task notifies listeners.
+     * Removes a node's sessions and component connections from the directory when its epoch ends. If it has a standby,
+     * its connected sessions move there and await resumption. Sessions that were already awaiting resumption on the
+     * node cannot move, because no other node has their replicas; they end unless {@code keepWaiting} is set. The
+     * returned task notifies listeners.
      */
     Runnable end(NodeId node, @Nullable NodeId standby, boolean keepWaiting) {
         List<Binding> movedBindings =
@@ -266,7 +267,10 @@ final class SessionView {
         return all.stream().sorted(order).collect(Collectors.groupingBy(key, Collectors.toUnmodifiableList()));
     }
 
-    /** Updates the view key by key, so that readers always see the keys that are in both versions. */
+    /**
+     * Replaces the entries of {@code view} with those of {@code content} without clearing it first, so that concurrent
+     * readers never miss a key that is in both maps.
+     */
     private static <T> void swap(Map<String, List<T>> view, Map<String, List<T>> content) {
         view.putAll(content);
         view.keySet().retainAll(content.keySet());

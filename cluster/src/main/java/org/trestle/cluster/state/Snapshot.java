@@ -21,9 +21,9 @@ record Snapshot(Map<String, SortedRows> tables, SessionView.Content sessions, Li
     static final int VERSION = 1;
 
     /**
-     * The prefix that marks, in a snapshot, the ID of a session that awaits resumption. No real session ID starts with
-     * it. An older release that does not know the prefix reads it as part of the ID, so it never matches the entry to a
-     * real session.
+     * In a snapshot, this prefix on a session ID marks a session that awaits resumption. No real session ID starts with
+     * it. An older release takes the prefix for part of the ID, which is harmless because that ID matches no real
+     * session.
      */
     private static final String WAITING = "~";
 

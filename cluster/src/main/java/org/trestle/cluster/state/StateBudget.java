@@ -19,9 +19,9 @@ import org.trestle.cluster.budget.Resource;
 
 /**
  * Counts the size of the replicated state and decides whether it may grow. Each member records in the state how many
- * bytes of state it can hold, and the smallest value is the limit. All nodes therefore reach the same decision, and the
- * state never exceeds what any member can load. Nothing is refused until every member has recorded its value. A change
- * that shrinks the state is always admitted. One thread writes; any thread may read.
+ * bytes of state it can hold, and the smallest value is the limit. All nodes therefore reach the same decision, and
+ * every member can load the state. Nothing is refused until every member has recorded its value. A change that shrinks
+ * the state is always admitted. One thread writes; any thread may read.
  */
 final class StateBudget {
     /** The table of member rows. Each member records its state limit there, in bytes, as text. */
@@ -41,8 +41,8 @@ final class StateBudget {
 
     private static final StateShare[] SHARES = StateShare.values();
 
-    // The bytes used by each kind of content. Tables are classified differently from feature level 5 on, and both
-    // totals are kept current because the level can change with any entry.
+    // The bytes used by each kind of content, with tables classified as from feature level 5 on. The totals for the
+    // older classification are maintained as well, because any log entry can change the feature level.
     private final Map<StateShare, AtomicLong> heldFromLevel5 = counters();
     private final Map<StateShare, AtomicLong> heldBelowLevel5 = counters();
 
@@ -96,7 +96,7 @@ final class StateBudget {
         long bytes = 0;
         for (byte digit : row == null ? new byte[0] : row.value()) {
             if (digit < '0' || digit > '9' || bytes > StateLimits.ROWS_BYTES) {
-                return 0; // treat the format of another version as a missing value
+                return 0; // A limit that is not a plain number is from another release; treat it as missing.
             }
             bytes = bytes * 10 + digit - '0';
         }
@@ -126,7 +126,10 @@ final class StateBudget {
         return Math.min(maxOf(share), Math.max(percent(share.guaranteedPercent), remaining));
     }
 
-    /** The state stops growing with the heap at 1 GiB, so rooms get a larger part of a large state. */
+    /**
+     * Returns the maximum bytes for a kind of content. Rooms get an extra allowance if the state limit is large,
+     * because that limit is capped at 1 GiB and so the rooms' percentage stops growing with the heap.
+     */
     private long maxOf(StateShare share) {
         long extra = share == StateShare.ROOMS ? Math.max(0, limit - LARGE_STATE_BYTES) / 4 : 0;
         return percent(share.maxPercent) + extra;
@@ -217,8 +220,8 @@ final class StateBudget {
 
     private StateUsage.Part part(StateShare share) {
         if (share == StateShare.ROOMS && !level5) {
-            // Below feature level 5, the state machine charges rooms to the quota of the settings. The limit reported
-            // here, half of that quota, is enforced by each node instead.
+            // Below feature level 5, the state machine has no quota for rooms and counts them as settings. Report half
+            // of the settings quota as the limit for rooms; each node enforces that limit itself.
             return new StateUsage.Part(
                     share.label, counter(heldFromLevel5, share).get(), percent(share.guaranteedPercent));
         }

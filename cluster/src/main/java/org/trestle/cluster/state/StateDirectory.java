@@ -117,9 +117,9 @@ public final class StateDirectory implements Directory {
     }
 
     /**
-     * Waits until a bind or attach is applied on all nodes and the previous {@code owner} no longer serves the JID. If
-     * the outcome is unknown, the caller sees a failure, and {@code abandon} ensures that no directory entry remains
-     * without a stream.
+     * Waits until all nodes have applied a bind or attach and the previous {@code owner} no longer serves the JID. If
+     * the outcome is unknown, the returned stage fails and {@code abandon} runs. That task removes the directory entry
+     * in case it is committed after all, so that no entry remains without a stream.
      */
     private CompletionStage<Long> awaitClaim(CompletionStage<Reply> answer, @Nullable NodeId owner, Runnable abandon) {
         return onFailure(answer, abandon).thenCompose(reply -> switch (reply.status()) {

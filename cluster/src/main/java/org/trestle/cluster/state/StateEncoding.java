@@ -73,8 +73,8 @@ final class StateEncoding {
         if (read.length == 0) {
             throw new MalformedException("an empty text");
         }
-        // Invalid bytes decode to the replacement character, which may also be genuine. Only then is the slower, strict
-        // decoder needed.
+        // Decode with the fast, lenient decoder first. It turns invalid bytes into U+FFFD, so the slower, strict
+        // decoder is needed only if the result contains that character, which may also be genuine.
         String text = new String(read, StandardCharsets.UTF_8);
         return text.indexOf(REPLACEMENT) < 0
                 ? text

@@ -34,14 +34,17 @@ enum StateShare {
 
     final Resource resource;
     final String label;
-    /** The percentage of the budget that this kind may use at most. */
+    /** The maximum percentage of the state's memory limit that this kind of content may use. */
     final int maxPercent;
     /**
-     * Above {@link #guaranteedPercent}, this kind grows only while the whole state uses less than this percentage of
-     * the budget.
+     * Once this kind of content exceeds its {@link #guaranteedPercent}, it may grow only while the whole replicated
+     * state uses less than this percentage of the state's memory limit.
      */
     final int totalPercent;
-    /** The percentage of the budget that this kind may use regardless of the others. */
+    /**
+     * The percentage of the state's memory limit that this kind of content may always use, however large the other
+     * kinds are.
+     */
     final int guaranteedPercent;
 
     final String remedy;
@@ -76,16 +79,17 @@ enum StateShare {
         return switch (table) {
             case OFFLINE -> MESSAGES;
             case OFFLINE_CLAIMS, ACCOUNT_STATUS -> SETTINGS;
-            // A staged change consists almost entirely of accounts.
+            // Staged changes are charged to accounts, because they consist almost entirely of account rows.
             case "users", StagedChange.TABLE -> ACCOUNTS;
             default -> table.startsWith(OF_ACCOUNT) ? BELONGINGS : SETTINGS;
         };
     }
 
     /**
-     * Returns whether writes to a table are exempt from the quotas from feature level 5 on; their size is still
-     * counted. These tables have at most one small row per account or session, and are needed to deliver messages, to change a
-     * password, and to disable or delete an account. The store's table has a fixed maximum number of small rows.
+     * Returns whether a table may be written even when the replicated state is full (from feature level 5 on). Its size
+     * is still counted. The exempt tables are needed to deliver messages, to change a password, and to disable or
+     * delete an account. They stay small: each has at most one small row per account or session, or, for
+     * {@link RecordHead#TABLE}, a fixed maximum number of rows.
      */
     static boolean isAlwaysAdmitted(String table) {
         return switch (table) {
@@ -99,15 +103,18 @@ enum StateShare {
         };
     }
 
-    /** Returns whether the rows of this kind are also charged to the account that their keys begin with. */
+    /**
+     * Returns whether rows of this kind of content also count against the quota of the owning account, whose name
+     * begins the row's key.
+     */
     boolean isPerAccount() {
         return this == MESSAGES || this == BELONGINGS;
     }
 
     /**
-     * Returns whether the size of the rooms is included in the total that is compared with {@link #totalPercent} for
-     * this kind. It is excluded for the kinds that logins and operators' commands write, so that those cannot fail
-     * because rooms have filled the state.
+     * Returns whether memory used by rooms counts when deciding if the state is too full ({@link #totalPercent}) for
+     * this kind of content to grow. It does not count for the kinds that logins and operators' commands write, so that
+     * full rooms cannot make those operations fail.
      */
     boolean yieldsToRooms() {
         return this == MESSAGES || this == ROOMS;

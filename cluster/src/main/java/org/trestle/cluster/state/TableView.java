@@ -114,8 +114,8 @@ final class TableView {
     }
 
     /**
-     * Returns the reason why the state budget rejects these differences, or null if it admits them. {@code next}
-     * contains the tables with the differences applied.
+     * Returns why the replicated state has no room for these row changes, or null if they fit. {@code next} contains
+     * the tables with the changes applied.
      */
     private @Nullable String full(List<Difference> differences, Map<String, SortedRows> next) {
         if (!budget.limited()) {

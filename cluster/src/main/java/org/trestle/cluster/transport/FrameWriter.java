@@ -90,7 +90,7 @@ final class FrameWriter {
     /** Flushes the queued frames. This happens automatically at the end of the event loop iteration. */
     void flush() {
         if (!scheduled) {
-            return; // Even an empty flush passes through the TLS engine.
+            return; // Nothing is queued. Skip the flush, which would still invoke the TLS engine.
         }
         scheduled = false;
         writeBatch();

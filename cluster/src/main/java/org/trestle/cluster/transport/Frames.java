@@ -30,9 +30,10 @@ final class Frames {
     static final int CONTROL_LINK = 1;
 
     /**
-     * Another value of the fourth byte of a greeting, which is followed by the number of the sender's event loop in two
-     * bytes. The receiver reads the link on its own loop with that number. An acknowledgement that it sends from there
-     * thus arrives on the loop that waits for it, and no second thread has to be woken. Earlier releases ignore it.
+     * A value of the optional fourth byte of a link's greeting. It is followed by the number of the sender's event loop
+     * in two bytes, and asks the receiver to read the link on its own event loop with the same number. The receiver's
+     * acknowledgements then arrive directly on the sender's loop that waits for them, so no second thread has to be
+     * woken. Earlier releases ignore this value.
      */
     static final int PAIRED_LINK = 2;
 

@@ -159,10 +159,10 @@ final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSin
     }
 
     /**
-     * Moves the connection to an event loop of the control plane or the data plane, and answers the greeting there. The
-     * peer sends nothing until it has that answer.
+     * Moves the connection to an event loop for control traffic (Raft and failure detection) or for client traffic, and
+     * answers the peer's greeting from that loop. The peer sends nothing until it has that answer.
      *
-     * @param placement the optional end of the greeting, which selects the loop
+     * @param placement the optional trailing bytes of the greeting, which select the loop
      */
     private void joinPlane(ByteBuf placement, Runnable answer) {
         helloSeen = true;
@@ -198,7 +198,8 @@ final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSin
         out.add(FrameKind.HELLO, "", 0, greeting);
         if (version == 0) {
             context.incompatible(known, newest);
-            // Close after the greeting is flushed, so that the other node also learns the version.
+            // Close the connection only after this node's greeting has been flushed, so that the other node also learns
+            // that the protocol versions are incompatible.
             loop(() -> malformed(Frames.incompatibleMessage(newest)));
             return;
         }
@@ -284,7 +285,8 @@ final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSin
             sent = out.add(FrameKind.RESPONSE, "", id, result);
         }
         if (!sent) {
-            // The peer is not reading its responses. If it has already disconnected, this has no effect.
+            // The output queue is full, so the peer is not reading its responses. Close the connection, unless the peer
+            // has already disconnected.
             reject(TransportMeters.Reason.QUEUE_FULL);
         }
     }

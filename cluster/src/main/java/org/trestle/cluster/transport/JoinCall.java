@@ -83,7 +83,7 @@ final class JoinCall extends ChannelInboundHandlerAdapter implements FrameSink {
 
     @Override
     public void bytesReceived() {
-        // The timeout covers the whole request, so partial input does not extend it.
+        // Nothing to do: the timeout covers the whole request, so partial input does not extend it.
     }
 
     @Override

@@ -96,7 +96,7 @@ final class JoinLink extends ChannelInboundHandlerAdapter implements FrameSink {
 
     @Override
     public void bytesReceived() {
-        // The liveness of joining nodes is not tracked.
+        // Nothing to do: the time of the last contact is not tracked for joining nodes.
     }
 
     @Override

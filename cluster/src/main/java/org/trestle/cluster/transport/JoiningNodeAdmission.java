@@ -69,7 +69,7 @@ final class JoiningNodeAdmission {
         return own == null ? null : own.chain().get(0);
     }
 
-    /** Verifies the certificate again after the handshake. */
+    /** Verifies, after the TLS handshake, that a joining node's certificate is still in the trust bundle. */
     void check(X509Certificate certificate) throws CertificateException {
         if (!policy.trusted(certificate)) {
             throw new CertificateException("the certificate is not in the trust bundle");

@@ -133,9 +133,9 @@ final class LinkContext {
 
     /**
      * Enables TCP keep-alive, so that the kernel closes a connection whose network path is dead or that the peer
-     * dropped during a partition. Such a connection would otherwise stay open for minutes or hours. A later crash of
-     * the peer would then not be {@linkplain PeerConnections#indicateProcessExit detected}, because that requires all
-     * its connections to be closed.
+     * dropped during a partition. Such a connection would otherwise stay open for minutes or hours. During that time
+     * this node could not {@linkplain PeerConnections#indicateProcessExit detect a crash} of the peer, because it
+     * infers a crash only when all connections to the peer have closed.
      */
     void enableKeepAlive(ChannelConfig config) {
         config.setOption(ChannelOption.SO_KEEPALIVE, true);

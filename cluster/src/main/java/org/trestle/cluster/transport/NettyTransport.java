@@ -33,10 +33,16 @@ public final class NettyTransport implements PeerTransport {
     private final Object addressBookLock = new Object();
     private final LinkPlane data;
 
-    /** Has only request links, which are opened by the first large transfer to each peer. */
+    /**
+     * The links for large transfers, kept separate so that they do not delay other traffic. They carry only requests,
+     * and the link to a peer is opened by the first large transfer to it.
+     */
     private final LinkPlane bulk;
 
-    /** The data plane, followed by the control plane if there is one. */
+    /**
+     * The sets of links: first the one for client traffic (data plane), then, if it exists, the one for Raft and
+     * failure detection (control plane).
+     */
     private final List<LinkPlane> planes;
 
     private boolean closed;
@@ -232,9 +238,10 @@ public final class NettyTransport implements PeerTransport {
     }
 
     /**
-     * Handles a request link of {@code plane} on which {@code node} has stopped responding, by reconnecting that
-     * plane's one-way links to the node. If the link belongs to the control plane, the whole network path to the node
-     * is probably dead, so the one-way links of the data plane are reconnected too.
+     * Reconnects the one-way links to {@code node} after that node has stopped answering requests. Normally only the
+     * links of {@code plane}, on which the silence was detected, are reconnected. If {@code plane} is the control plane
+     * (Raft and failure detection), the whole network path is probably dead, so the links for client traffic are
+     * reconnected too.
      */
     void onLinkSilent(LinkPlane plane, NodeId node) {
         plane.dropOneWayLinks(node);

@@ -61,8 +61,8 @@ final class PeerTls {
     }
 
     /**
-     * Uses BoringSSL if it is available. The JDK's TLS implementation is slow until the JIT has compiled it, and a node
-     * opens all its links right after it starts, before that has happened.
+     * Builds a TLS context for links between nodes, with BoringSSL if it is available. The JDK's TLS implementation is
+     * slow until the JIT has compiled it, and a node opens all its links right after it starts.
      */
     private SslContext forNodes(SslContextBuilder builder) {
         try {

@@ -80,14 +80,18 @@ public interface PeerTransport {
      */
     long lastHeard(NodeId node);
 
-    /** Returns an operator message that explains why this node rejects its peers, or null if it does not. */
+    /**
+     * Returns an operator message that explains why this node rejects the certificates of its peers, or null if it does
+     * not.
+     */
     default @Nullable String trustProblem() {
         return null;
     }
 
     /**
-     * Returns whether all connections to that node are closed in a way that indicates that its process exited. A
-     * rejecting firewall looks different, but the exit of a TCP proxy between the nodes looks the same.
+     * Returns whether all connections to the node were closed in a way that indicates that its process exited. A
+     * firewall that rejects connections does not cause a false positive, but the exit of a TCP proxy between the nodes
+     * does.
      */
     boolean hasExited(NodeId node);
 

@@ -38,8 +38,8 @@ final class RequestLink extends OutboundLink {
     private long lastId;
 
     /**
-     * {@code whenSilent} is notified of a peer whose connections are probably dead, although the kernel has not
-     * reported it.
+     * {@code whenSilent} is called when the peer has stopped responding. Its connections are then probably dead, even
+     * though the kernel has not reported an error.
      */
     RequestLink(LinkContext context, EventLoop loop, Peer peer, Consumer<NodeId> whenSilent) {
         super(context, loop, peer, LinkRole.REQUESTS);
@@ -136,7 +136,7 @@ final class RequestLink extends OutboundLink {
 
     @Override
     void writabilityChanged(boolean writable) {
-        // Requests are limited by count and size, so no caller waits for writability.
+        // Nothing to do: requests are limited by count and size, so no caller waits for the link to become writable.
     }
 
     /** Cancels the timer while no request is pending, so that an idle node is not woken. */

@@ -44,7 +44,7 @@ final class SniSelector extends AbstractSniHandler<SSLEngine> {
     protected void onLookupComplete(ChannelHandlerContext ctx, @Nullable String name, Future<SSLEngine> found) {
         if (!found.isSuccess()) {
             if (refused) {
-                return; // While the channel closes, netty delivers the same ClientHello again.
+                return; // Already refused; netty repeats the ClientHello while the channel closes.
             }
             refused = true;
             context.meters.rejected(TransportMeters.Reason.GUESTS_CLOSED);
