@@ -11,7 +11,10 @@ import org.trestle.cluster.api.Tables;
 
 /** Finds and deletes the rows that accounts own, in the tables whose names start with {@link Accounts#DATA_TABLE_PREFIX}. */
 final class AccountData {
-    /** Maximum number of rows deleted in the same change as their account. Any excess is deleted beforehand. */
+    /**
+     * The maximum number of an account's data rows that are deleted in the same change as the account itself. Further
+     * rows are deleted in earlier changes.
+     */
     static final int MAX_ROWS_PER_CHANGE = 1_000;
 
     /**
@@ -51,8 +54,8 @@ final class AccountData {
     }
 
     /**
-     * Deletes the rows that do not fit into one change, and completes with the remaining ones, which the caller
-     * deletes.
+     * Deletes an account's data rows until the remaining ones fit into one change. Completes with those remaining rows,
+     * which the caller deletes together with the account.
      */
     CompletionStage<List<Row>> deleteExcess(String jid) {
         List<Row> rows = of(jid);
@@ -66,8 +69,9 @@ final class AccountData {
     }
 
     /**
-     * Deletes as many orphaned rows as fit into one change, and completes with their number. Such rows were written
-     * while their account was being deleted. Scans all rows on the calling thread.
+     * Deletes data rows whose account no longer exists, as many as fit into one change, and completes with their
+     * number. Such rows result from writes that raced with the deletion of the account. Scans all rows on the calling
+     * thread.
      */
     CompletionStage<Integer> sweep() {
         List<Row> orphans = new ArrayList<>();
@@ -88,7 +92,8 @@ final class AccountData {
         if (orphans.isEmpty()) {
             return CompletableFuture.completedFuture(0);
         }
-        // Each row may need a second operation, which asserts that its account still does not exist.
+        // Use only half of the byte limit, because each deleted row may need a second operation that asserts that its
+        // account still does not exist.
         List<Row> rows = orphans.subList(0, fitting(orphans, MAX_ROWS_PER_CHANGE, MAX_CHANGE_BYTES / 2));
         Change.Builder change = Change.of();
         rows.forEach(row -> change.delete(row.table(), row.key(), row.version()));

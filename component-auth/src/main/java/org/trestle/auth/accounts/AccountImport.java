@@ -113,7 +113,10 @@ final class AccountImport {
         }
     }
 
-    /** Returns whether the account already has this password, with keys for all its normalization forms. */
+    /**
+     * Returns whether the account's stored keys match this password and are complete: there is a key for every hash
+     * function and, if SASLprep changes the password, keys for that form too.
+     */
     private boolean hasPassword(Row row, String password) {
         ScramKeys keys = AlternatePasswordKeys.with(AccountRow.decode(row).keys(), tables, row.key());
         boolean hasAllForms = keys.alternate() != null || SaslPrep.of(password).equals(password);
@@ -128,8 +131,8 @@ final class AccountImport {
         Change.Builder change = Change.of();
         int fresh = 0;
         int changed = 0;
-        // This counts the accounts that an earlier attempt has already written, although its commit was reported as
-        // failed.
+        // The number of accounts that are already stored with these keys. That happens if the commit of an earlier
+        // attempt took effect although it was reported as failed.
         int before = 0;
         for (Map.Entry<String, ScramKeys> account : batch.keys().entrySet()) {
             Row row = tables.get(TableAccounts.TABLE, account.getKey());
@@ -180,7 +183,9 @@ final class AccountImport {
         }
     }
 
-    /** Returns whether a retry may succeed. A missing leader is temporary, but a full state is not. */
+    /**
+     * Returns whether a retry may succeed. The absence of a leader is temporary, but a full replicated state is not.
+     */
     private static boolean isTransient(Throwable failure) {
         return failure instanceof ClusterUnavailableException && !(failure instanceof StateFullException);
     }

@@ -40,7 +40,8 @@ public record AccountQuery(String search, Kind kind, int offset, int limit) {
             }
             return new Page(page, offset, tables.size(TableAccounts.TABLE));
         }
-        // Only disabled accounts and guests have a status row, so that table is usually much smaller.
+        // To find disabled accounts or guests, scan the status table instead of the accounts table. It is usually much
+        // smaller, because ordinary enabled accounts have no status row.
         boolean byStatus = kind == Kind.DISABLED || kind == Kind.GUEST;
         Iterator<Row> rows = tables.rowsFrom(byStatus ? AccountStatus.TABLE : TableAccounts.TABLE, 0);
         int total = 0;

@@ -9,7 +9,10 @@ import org.trestle.cluster.api.UnreadableException;
 record AccountRow(boolean admin, ScramKeys keys) {
     private static final ByteFormat FORMAT = new ByteFormat(2);
 
-    /** The format of an account that lacks some keys. Only members of feature level 5 can read it. */
+    /**
+     * The row format for an account that has no SCRAM key for some hash functions. Only members of feature level 5 can
+     * read it.
+     */
     private static final ByteFormat SUBSET_FORMAT = new ByteFormat(3);
 
     private static final int ADMIN = 1;

@@ -11,7 +11,7 @@ import org.trestle.cluster.api.UnreadableException;
  *
  * @param disabled whether an administrator has disabled it
  * @param expiry when a guest account expires and is deleted; null for a permanent account
- * @param suspended whether the directory to which the account is linked does not allow it to log in
+ * @param suspended whether the LDAP directory to which the account is linked does not allow it to log in
  */
 public record AccountStatus(boolean disabled, @Nullable Instant expiry, boolean suspended) {
 
@@ -36,7 +36,7 @@ public record AccountStatus(boolean disabled, @Nullable Instant expiry, boolean 
         return new AccountStatus(false, Instant.ofEpochMilli(expiry.toEpochMilli()));
     }
 
-    /** Returns whether an administrator or the directory has disabled the account. */
+    /** Returns whether an administrator has disabled the account or its LDAP directory has suspended it. */
     public boolean isDisabledOrSuspended() {
         return disabled || suspended;
     }

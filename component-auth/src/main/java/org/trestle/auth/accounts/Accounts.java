@@ -82,13 +82,19 @@ public interface Accounts {
      */
     CompletionStage<ImportReport> importAll(byte[] file, boolean passwords, Predicate<ImportReport> shouldContinue);
 
-    /** Returns whether a domain takes its accounts from a directory, whose names strangers must not register. */
+    /**
+     * Returns whether a domain takes its accounts from an LDAP directory. Clients must not register accounts in such a
+     * domain, because they could take the name of a directory user.
+     */
     boolean hasExternalSource(String domain);
 
     /** Returns the accounts' FAST tokens. Changing the password or disabling an account revokes its tokens. */
     FastTokenStore tokens();
 
-    /** Returns the operations for migrations. {@code featureLevel} supplies the cluster's current feature level. */
+    /**
+     * Returns the operations that import and export account credentials for a migration between servers.
+     * {@code featureLevel} supplies the cluster's current feature level.
+     */
     AccountTransfer transfer(IntSupplier featureLevel);
 
     /** Returns what {@link #importAll} would do with each row, and changes nothing. */

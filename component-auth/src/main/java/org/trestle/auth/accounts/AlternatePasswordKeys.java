@@ -9,9 +9,10 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.UnreadableException;
 
 /**
- * Stores the keys for a password's alternate normalization ({@link ScramKeys#alternate}), which few passwords have. They
- * are in a separate row, so that older nodes can still read the account. If such a node changes the password, it leaves
- * this row behind, and the row is ignored because its salts no longer match the account's.
+ * Stores a second set of SCRAM keys ({@link ScramKeys#alternate}) for the few passwords that clients normalize in two
+ * different ways. These keys have their own row, so that nodes of older releases can still read the account's row. If
+ * such a node changes the password, the outdated second row remains, but is ignored because its salts no longer match
+ * the account's.
  */
 final class AlternatePasswordKeys {
     /** Maps a bare JID to the alternate keys. */
@@ -21,14 +22,20 @@ final class AlternatePasswordKeys {
 
     private AlternatePasswordKeys() {}
 
-    /** Adds the alternate keys, if any, to an account's keys. */
+    /**
+     * Returns {@code keys} together with the account's stored keys for the alternate normalization of its password, if
+     * there are any.
+     */
     static ScramKeys with(ScramKeys keys, Tables tables, String jid) {
         Row row = tables.get(TABLE, jid);
         ScramKeys other = row == null ? null : decode(row.value());
         return other != null && other.hasSaltsOf(keys) ? keys.withAlternate(other) : keys;
     }
 
-    /** Writes the alternate keys, or deletes those of the previous password if the new one has none. */
+    /**
+     * Adds to {@code change} a write of the keys for the password's alternate normalization. If the new password has no
+     * such keys, deletes those of the previous password instead.
+     */
     static Change.Builder write(Change.Builder change, String jid, ScramKeys keys, Tables tables) {
         ScramKeys other = keys.alternate();
         if (other != null) {

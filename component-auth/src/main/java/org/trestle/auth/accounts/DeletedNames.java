@@ -21,9 +21,9 @@ import org.trestle.cluster.api.Tables;
  * rights that are stored outside the account's own rows, such as room affiliations and subscriptions in other users'
  * rosters.
  *
- * <p>A deletion writes a tombstone in the same log entry. Any node can then remove the grants and the tombstone. A
- * creation first finishes this cleanup and is conditional on the absence of the tombstone, so neither timing nor the
- * failure of a node matters. The key of a tombstone is a bare JID, or the name of a call bridge. Thread-safe.
+ * <p>A deletion writes a tombstone in the same log entry. Any node can then remove the grants and the tombstone.
+ * Creating a name first finishes this cleanup, and then commits only if there is no tombstone, so no race or node
+ * failure can let old grants survive. The key of a tombstone is a bare JID, or the name of a call bridge. Thread-safe.
  */
 public final class DeletedNames {
     public static final String TABLE = ".deleted-names";
@@ -32,9 +32,9 @@ public final class DeletedNames {
     public static final String MIGRATIONS = ".migrations";
 
     /**
-     * The key of the row in {@link #MIGRATIONS} whose presence guarantees that every deleted name that still has grants
-     * has a tombstone. Earlier releases wrote no tombstones, so while this row is missing, the grants of every name are
-     * removed before an account or call bridge of that name is created.
+     * The key of a marker row in {@link #MIGRATIONS}. If the row exists, every deleted name that still has grants (such
+     * as room affiliations) has a tombstone. Earlier releases wrote no tombstones. While the row is missing, any name
+     * may therefore have leftover grants, and they are removed whenever an account or call bridge is created.
      */
     public static final String TRACKED = "deleted-names";
 
@@ -42,11 +42,14 @@ public final class DeletedNames {
     private static final String CALL_BRIDGES = "callbridges";
     private static final int MAX_BATCH_NAMES = 200;
 
-    /** Removes one kind of grant. It runs on the executor, and several nodes may run it at the same time. */
+    /**
+     * Removes one kind of grant (a right such as a room affiliation) that deleted accounts have left behind. It runs on
+     * the executor of {@link DeletedNames}, and several nodes may run it at the same time.
+     */
     @FunctionalInterface
     public interface Cleaner {
         /**
-         * Removes the grants of deleted names.
+         * Removes the rights, such as room affiliations, that were granted to deleted accounts and call bridges.
          *
          * @param names the deleted accounts and call bridges
          * @param deleted tests whether a bare JID belongs to one of them and has not been created again
@@ -58,7 +61,9 @@ public final class DeletedNames {
     private final Executor executor;
     private final List<Cleaner> cleaners;
 
-    /** Creates an instance for tables that contain no grants. */
+    /**
+     * Creates an instance without any {@link Cleaner}, for tables in which a deleted account leaves no rights behind.
+     */
     public DeletedNames(Tables tables) {
         this(tables, Runnable::run, List.of());
     }
@@ -83,8 +88,9 @@ public final class DeletedNames {
             if (!(Failures.cause(failure) instanceof StateFullException)) {
                 return CompletableFuture.failedFuture(failure);
             }
-            // A deletion must succeed even if the replicated state has no room for tombstones. Delete the TRACKED row
-            // instead, so that all rooms are searched for orphaned grants.
+            // The replicated state has no room for the tombstones, but the deletion must still succeed. Commit it
+            // without them and delete the TRACKED marker, which causes all rooms to be searched for rights that deleted
+            // accounts have left behind.
             List<Change.Op> untracked = new ArrayList<>(deletion.ops());
             untracked.add(new Change.Op(MIGRATIONS, TRACKED, new byte[0], true, Change.ANY));
             return tables.commit(new Change(untracked));
@@ -96,7 +102,10 @@ public final class DeletedNames {
         return creation.delete(TABLE, name, Change.ABSENT);
     }
 
-    /** Completes when no grants remain for these names, which are about to be created. */
+    /**
+     * Prepares the creation of accounts or call bridges with these names. Completes when all rights that former holders
+     * of the names left behind, such as room affiliations, have been removed.
+     */
     public CompletionStage<Void> prepare(Collection<String> names) {
         boolean tracked = isTracked();
         List<String> dirty = names.stream()
@@ -105,12 +114,18 @@ public final class DeletedNames {
         return dirty.isEmpty() ? CompletableFuture.completedFuture(null) : clean(dirty, !tracked);
     }
 
-    /** Whether the row {@link #TRACKED} exists. */
+    /**
+     * Returns whether the marker row {@link #TRACKED} exists, which guarantees that every deleted name with leftover
+     * rights has a tombstone.
+     */
     public boolean isTracked() {
         return tables.get(MIGRATIONS, TRACKED) != null;
     }
 
-    /** Removes the grants of all deleted names until no tombstone is left. */
+    /**
+     * Removes the leftover rights, such as room affiliations, of all deleted accounts and call bridges, until no
+     * tombstone is left.
+     */
     public CompletionStage<Void> cleanAll() {
         List<String> batch = new ArrayList<>();
         Iterator<Row> rows = tables.image().rows(TABLE);
@@ -135,8 +150,9 @@ public final class DeletedNames {
             String name = batch.contains(jid) ? jid : callBridgeOf(jid, batch::contains);
             return name != null && (tables.get(TABLE, name) != null || (untracked && !exists(name)));
         };
-        // Each node ends the sessions of a deleted account when it applies the deletion. Wait for that and for the last
-        // writes of those sessions, so that the cleaners see every grant.
+        // Each node ends the sessions of a deleted account when it applies the deletion. Wait until all nodes have done
+        // so and the last writes of those sessions are applied, so that the cleanup finds every right that the account
+        // has acquired.
         CompletionStage<Void> steps = tables.awaitAppliedEverywhere().thenCompose(applied -> tables.barrier());
         for (Cleaner cleaner : cleaners) {
             steps = steps.thenComposeAsync(done -> cleaner.clean(names, deleted), executor);
@@ -179,7 +195,10 @@ public final class DeletedNames {
                 : null;
     }
 
-    /** Whether a bare JID belongs to a served domain, but to no account, call bridge or anonymous user. */
+    /**
+     * Returns whether a bare JID is in a domain of this server but belongs to no account, call bridge or anonymous
+     * user.
+     */
     public boolean isOrphaned(String jid) {
         int at = jid.indexOf('@');
         String domain = jid.substring(at + 1);

@@ -22,8 +22,7 @@ import org.trestle.cluster.api.Tables;
 public final class ExpiringAccounts implements AutoCloseable {
     /**
      * The maximum number of rows deleted in one change. It must exceed {@link AccountData#MAX_ROWS_PER_CHANGE}, because
-     * up to that many rows of a large account remain after {@link AccountData#deleteExcess} and must fit into one
-     * change together with the account's own row.
+     * the last change for a large account deletes up to that many data rows plus the account's own row.
      */
     static final int MAX_ROWS = AccountData.MAX_ROWS_PER_CHANGE + 500;
 
@@ -128,8 +127,9 @@ public final class ExpiringAccounts implements AutoCloseable {
     }
 
     /**
-     * Deletes a bounded number of rows that were written while their account, guest or not, was being deleted, and
-     * completes with that number. Scans all rows on the calling thread, which must not be an event loop.
+     * Deletes a bounded number of data rows whose account (guest or not) no longer exists, and completes with that
+     * number. Such rows result from writes that raced with the deletion of the account. Scans all rows on the calling
+     * thread, which must not be an event loop.
      */
     public CompletionStage<Integer> sweep() {
         return accountData.sweep();

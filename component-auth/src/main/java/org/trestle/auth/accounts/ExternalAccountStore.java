@@ -26,7 +26,10 @@ public final class ExternalAccountStore {
      * @param passwordMarker a value that changes when the entry's password changes
      */
     public record Link(String entryId, String passwordMarker) {
-        /** Returns the value to which FAST tokens and console sessions are tied. */
+        /**
+         * Returns a value that identifies the directory entry's current password. FAST tokens and console sessions are
+         * valid only while this value is unchanged.
+         */
         public String passwordVersion() {
             return entryId + " " + passwordMarker;
         }
@@ -65,7 +68,10 @@ public final class ExternalAccountStore {
         return tables.get(SOURCES, domain) != null;
     }
 
-    /** Returns the account's link if its domain has a directory, or else null. */
+    /**
+     * Returns the account's link to its LDAP entry. Returns null if the account is not linked or its domain has no LDAP
+     * directory.
+     */
     public @Nullable Link activeLink(String jid) {
         Row row = tables.get(LINKS, jid);
         return row != null && hasSource(jid.substring(jid.indexOf('@') + 1)) ? decode(row) : null;
@@ -99,7 +105,10 @@ public final class ExternalAccountStore {
         return accounts;
     }
 
-    /** Adds the writes that link an account and set its suspension. They also remove its local password and its tokens. */
+    /**
+     * Adds the writes that link an account to an LDAP entry and record whether the directory has suspended it. The
+     * writes also remove the account's local password and its FAST tokens.
+     */
     public void write(Change.Builder change, AccountState state, Link link, boolean suspended) {
         String jid = state.jid();
         if (state.link() == null || state.hasKeys()) {

@@ -84,7 +84,7 @@ record ImportFile(AccountColumns columns, List<Entry> entries, List<LineError> i
         return invalidLines.size();
     }
 
-    /** Returns the invalid lines that a report lists. */
+    /** Returns the first {@link ImportReport#ERRORS_KEPT} invalid lines, for the import report. */
     List<LineError> errors() {
         return invalidLines.subList(0, Math.min(invalidLines.size(), ImportReport.ERRORS_KEPT));
     }
@@ -115,8 +115,8 @@ record ImportFile(AccountColumns columns, List<Entry> entries, List<LineError> i
     }
 
     /**
-     * Refuses a row whose fields may have shifted to other columns, or in which an unclosed quote includes the
-     * following rows.
+     * Refuses a row whose fields may have shifted to other columns, or in which an unclosed quote has swallowed the
+     * following lines.
      */
     private static void checkShape(CsvRow row, AccountColumns columns, int usualWidth, ServedDomains domains) {
         if (row.error() != null) {

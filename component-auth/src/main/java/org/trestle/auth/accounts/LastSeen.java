@@ -48,7 +48,10 @@ public record LastSeen(@Nullable Instant login, @Nullable Instant logout) {
         }));
     }
 
-    /** Merges a newer record into this one. */
+    /**
+     * Returns a record with the login and logout times of {@code newer}, and with this record's times where those are
+     * unknown.
+     */
     public LastSeen merge(LastSeen newer) {
         return new LastSeen(newer.login == null ? login : newer.login, newer.logout == null ? logout : newer.logout);
     }

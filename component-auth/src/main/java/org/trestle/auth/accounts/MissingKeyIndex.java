@@ -60,7 +60,10 @@ final class MissingKeyIndex {
         counts.merge(new Counted(domain, hash), change, (a, b) -> a + b == 0 ? null : a + b);
     }
 
-    /** An account without any key cannot use SCRAM whatever is offered, so it does not restrict the offer. */
+    /**
+     * Returns the hash functions for which the account has no SCRAM key. An account without any key yields the empty
+     * set: it cannot use SCRAM at all, so it should not restrict the mechanisms offered for its domain.
+     */
     private static Set<ScramHash> missing(@Nullable Row row) {
         try {
             Set<ScramHash> present =

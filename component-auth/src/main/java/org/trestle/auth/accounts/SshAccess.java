@@ -11,10 +11,10 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.UnreadableException;
 
 /**
- * Stores which management accounts may log in over SSH, and their public keys. An account has access if it has a row in
- * this table. New accounts get one; accounts that were created by a release without SSH support do not, because they
- * were not created for that purpose. The key is the name as {@link Operators} stores it. The value is the public keys
- * in {@code authorized_keys} format. Thread-safe.
+ * Stores which management accounts may log in over SSH, and their public keys. An account has SSH access if it has a
+ * row in this table. New accounts get a row. Accounts from releases without SSH support have none, because their
+ * creator did not intend SSH access. The row's key is the name as {@link Operators} stores it, and its value is the
+ * public keys in {@code authorized_keys} format. Thread-safe.
  */
 public final class SshAccess {
     static final String TABLE = "operators.ssh";
@@ -66,7 +66,7 @@ public final class SshAccess {
                 return List.copyOf(keys);
             });
         } catch (UnreadableException damaged) {
-            return List.of(); // An unreadable row permits no key.
+            return List.of(); // If the row is unreadable, no public key may log in.
         }
     }
 

@@ -63,7 +63,10 @@ public final class TableAccounts implements Accounts, Credentials {
         this(tables, derivation, clock, domains, new DeletedNames(tables));
     }
 
-    /** {@code deletedNames} removes the grants of a deleted account before its name is used again. */
+    /**
+     * {@code deletedNames} removes the leftover rights of a deleted account, such as room affiliations, before its name
+     * is used again.
+     */
     public TableAccounts(
             Tables tables,
             KeyDerivation derivation,
@@ -88,8 +91,8 @@ public final class TableAccounts implements Accounts, Credentials {
 
     @Override
     public CompletionStage<Account> addGuest(String jid, String password, Instant expiry) {
-        // Anybody who knows a call ID can obtain guest accounts, so guests must leave room for the accounts that
-        // operators add.
+        // Admit guests at the lowest priority. Anybody who knows a call ID can obtain guest accounts, so they must not
+        // use up the space for the accounts that operators add.
         if (!tables.admits(Resource.STATE_ACCOUNTS, Priority.UNAUTHENTICATED)) {
             return CompletableFuture.failedFuture(new StateFullException(
                     "the server has no memory left for guests; try again when some of them have expired"));
@@ -267,7 +270,8 @@ public final class TableAccounts implements Accounts, Credentials {
     @Override
     public Set<ScramHash> hashes(String domain, @Nullable String jid) {
         if (external.hasSource(domain)) {
-            // The directory needs the password itself, so SCRAM is possible only for a local account.
+            // An LDAP bind needs the plaintext password, so in a domain with a directory SCRAM is offered only to a
+            // local account.
             ExternalAccountStore.AccountState state = jid == null ? null : external.read(jid);
             boolean isLocal = state != null && state.isLocal();
             if (!isLocal) {

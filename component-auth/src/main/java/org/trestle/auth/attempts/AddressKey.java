@@ -21,8 +21,9 @@ public final class AddressKey {
     }
 
     /**
-     * Returns the key of a client that may have connected through an edge proxy. Each edge has its own keys, so a
-     * compromised edge cannot exhaust the rate limits of other clients by falsely reporting their addresses.
+     * Returns the rate limit key of a client that may have connected through an edge proxy. The key includes the name
+     * of the edge, so a compromised edge cannot exhaust the rate limits of other clients by falsely reporting their
+     * addresses.
      */
     static String of(@Nullable InetAddress address, @Nullable String edge) {
         String key = address == null ? "local" : of(address);

@@ -52,8 +52,9 @@ public final class AnonymousLoginLimiter {
     }
 
     /**
-     * Counts one login of a client that may have come through an edge. An edge can report any address, so it gets only half of the
-     * node's burst size and rate.
+     * Counts one anonymous login, or returns false if a limit is exceeded. {@code edge} names the edge proxy through
+     * which the client connected, or is null. An edge can report any client address, so all its clients together may
+     * use only half of the node's burst size and rate.
      */
     public boolean tryAcquire(@Nullable InetAddress peer, @Nullable String edge) {
         long now = nanoTime.getAsLong();

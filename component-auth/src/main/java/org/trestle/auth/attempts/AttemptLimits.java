@@ -7,9 +7,9 @@ import java.time.Duration;
  *
  * @param perAddress for one IPv4 address or one IPv6 /64 network, across all accounts
  * @param perAccountAndAddress for one account from one address
- * @param perAccount for one account from all addresses. Exceeding this limit does not lock the account. Instead,
- *     {@code perAccountAndAddress} is reduced to a single failure, so the owner can still log in with the correct
- *     password from an address that has no failures for this account
+ * @param perAccount for one account from all addresses. Exceeding this limit does not lock the account; it lowers
+ *     {@code perAccountAndAddress} to a single failure. The owner can thus still log in from an address that has no
+ *     failures for this account
  * @param remembered the maximum number of entries in each of the three tables (addresses, accounts, and pairs of both),
  *     further limited to one entry per 32 KiB of heap; the oldest entries of a full table are evicted
  */

@@ -52,7 +52,10 @@ public final class LoginRateLimiter {
         return begin(peer, null);
     }
 
-    /** Starts a login attempt. {@code edge} is the edge that has reported the address, or null. */
+    /**
+     * Starts a login attempt. {@code edge} names the edge proxy that reported the client's address, or is null for a
+     * direct connection.
+     */
     public Attempt begin(@Nullable InetAddress peer, @Nullable String edge) {
         return new Attempt(AddressKey.of(peer, edge), edge);
     }

@@ -45,8 +45,8 @@ public enum LoginRefusal {
     TLS_REQUIRED("encryption-required", "start TLS first", "the client does not start TLS first"),
 
     /**
-     * The client's channel binding or nonce does not match this exchange, or the client believes that the server does
-     * not support channel binding although the server offered it, which indicates a downgrade.
+     * The client's channel binding or nonce does not match this exchange. Also used if the server offered channel
+     * binding but the client claims that it did not, which indicates a downgrade attack.
      */
     BINDING("not-authorized"),
     OTHER_IDENTITY("invalid-authzid"),
@@ -95,8 +95,8 @@ public enum LoginRefusal {
     }
 
     /**
-     * Returns whether this is a failed login, in which a password, proof or certificate was or would have been checked.
-     * The other reasons are normal steps in negotiating a mechanism.
+     * Returns whether this refusal counts as a failed login, because the client tried to authenticate with a password,
+     * proof or certificate. The other refusals are normal steps in negotiating a mechanism.
      */
     public boolean isFailedLogin() {
         return !description.isEmpty();

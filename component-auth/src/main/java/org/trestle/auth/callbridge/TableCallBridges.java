@@ -28,8 +28,8 @@ import org.trestle.cluster.api.UnreadableException;
 public final class TableCallBridges implements CallBridges {
 
     /**
-     * Maximum number of call bridges in a cluster. It is bounded because a refused handshake is tested against every
-     * secret.
+     * The maximum number of call bridges in a cluster. It is bounded because a refused handshake is tested against the
+     * secret of every call bridge, to tell the operator whose secret was presented.
      */
     public static final int MAX_CALL_BRIDGES = 1000;
 
@@ -49,7 +49,10 @@ public final class TableCallBridges implements CallBridges {
         this(tables, random, new DeletedNames(tables));
     }
 
-    /** {@code deletedNames} removes the grants of a deleted call bridge before its name is used again. */
+    /**
+     * {@code deletedNames} removes the leftover rights of a deleted call bridge, such as room affiliations, before its
+     * name is used again.
+     */
     public TableCallBridges(Tables tables, SecureRandom random, DeletedNames deletedNames) {
         this.deletedNames = deletedNames;
         this.tables = tables;

@@ -24,7 +24,8 @@ final class XmppAddr {
     /** Returns the address, or null if the name is of another type or malformed. */
     static @Nullable String read(byte[] otherName) {
         ByteBuffer encoded = ByteBuffer.wrap(otherName);
-        // The JDK returns the sequence either with the general name tag [0] or with its own tag.
+        // Depending on the JDK version, the otherName starts with the SEQUENCE tag or with the GeneralName tag [0].
+        // Accept both.
         ByteBuffer sequence = content(encoded, SEQUENCE);
         if (sequence == null) {
             encoded.rewind();
