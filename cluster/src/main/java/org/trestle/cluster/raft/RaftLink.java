@@ -141,7 +141,8 @@ final class RaftLink implements RaftProtocolAdapter.Sender {
                 .toCompletableFuture()
                 .whenComplete((bytes, failure) -> {
                     if (failure != null) {
-                        compactReaders.remove(to); // Stop using the compact format: the member may now run an older release.
+                        // Stop using the compact format: the member may now run an older release.
+                        compactReaders.remove(to);
                     } else if (RaftCodec.isCompact(bytes)) {
                         compactReaders.add(to);
                     }

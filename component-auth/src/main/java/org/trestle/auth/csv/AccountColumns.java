@@ -72,9 +72,9 @@ public record AccountColumns(@Nullable CsvRow heading, int address, int password
     }
 
     /**
-     * Returns whether a row is a heading that names the password column. Unless {@code isFirst} is set, the row must
-     * also name an address column, because a row such as "bob,secret" that follows other data is more likely an account
-     * without a domain than a heading.
+     * Returns whether a row is a heading that names the password column. A row other than the first must also name an
+     * address column. Otherwise a data row such as "bob,secret", an account without a domain, would be mistaken for a
+     * heading.
      */
     private static boolean isPasswordHeading(CsvRow row, boolean isFirst) {
         return ColumnNames.of(row).stream().anyMatch(ColumnNames.PASSWORD::contains)
@@ -126,8 +126,8 @@ public record AccountColumns(@Nullable CsvRow heading, int address, int password
     }
 
     /**
-     * Finds the address column. Its name takes precedence over its content, because other columns, such as a manager's
-     * address, may also contain addresses of this server.
+     * Finds the address column. A matching column name takes precedence over the column's content, because other
+     * columns, such as a manager's address, may also contain addresses of this server.
      */
     private static int addressColumn(CsvRow heading, CsvTable table, int password, Predicate<String> isServed) {
         String remedy = "give the heading \"jid\" to only the right one";
@@ -170,7 +170,10 @@ public record AccountColumns(@Nullable CsvRow heading, int address, int password
                 .toList();
     }
 
-    /** Fails if the candidate columns have different values, because the choice among them would then matter. */
+    /**
+     * Checks that all candidate columns for one field have the same values, so that it does not matter which of them is
+     * used. Throws {@link IllegalArgumentException} if they differ.
+     */
     private static void requireSameValues(
             CsvRow heading, CsvTable table, List<Integer> columns, String content, String remedy) {
         for (int i = 1; i < columns.size(); i++) {

@@ -11,7 +11,10 @@ import java.util.stream.Stream;
 
 /** The column names that exports use for addresses and passwords, in normalized form. */
 public final class ColumnNames {
-    /** Google Workspace and Microsoft Entra ID mark columns as "[Required]" or "[passwordProfile] Required". */
+    /**
+     * The parts of a column name that are ignored: non-letters, and the annotations that Google Workspace and Microsoft
+     * Entra ID add, such as "[Required]" or "[passwordProfile] Required".
+     */
     private static final Pattern IGNORED =
             Pattern.compile("\\[(passwordprofile|userprincipalname)]|\\brequired\\b|[^\\p{L}]");
 

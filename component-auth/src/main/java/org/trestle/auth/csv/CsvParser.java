@@ -40,7 +40,7 @@ final class CsvParser {
             if (!fields.stream().allMatch(TextDecoder::isFullyDecoded)) {
                 return CsvRow.invalid(number, "not UTF-8; " + TextDecoder.ADVICE + " (Excel calls it \"CSV UTF-8\")");
             }
-            while (position < at) { // Count the additional lines of a quoted field that spanned several.
+            while (position < at) { // A quoted field may span lines; advance the line count past them.
                 skipLine(endOfLine(position));
             }
             int width = fields.size();

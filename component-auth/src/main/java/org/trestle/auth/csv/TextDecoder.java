@@ -50,8 +50,8 @@ public final class TextDecoder {
     }
 
     /**
-     * Returns whether the character is invisible at the edge of a text. Joiners are excluded, because they affect their
-     * neighbours.
+     * Returns whether the character is whitespace or an invisible mark that can be trimmed from the ends of a text.
+     * Zero-width joiners are not trimmed, because they change how adjacent characters are displayed.
      */
     static boolean isInvisible(char character) {
         return Character.isWhitespace(character)

@@ -11,12 +11,12 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.UnreadableException;
 
 /**
- * The two token slots of one client installation (XEP-0484 5.1).
+ * The two FAST token slots of one client installation (XEP-0484 5.1).
  *
  * @param client a digest of the client's user agent ID, which is safe to display
  * @param description the software and the device, as the client has named them
- * @param current the token that the client has used last, or null
- * @param next the token that was issued last, if the client has not used it yet
+ * @param current the token that the client used most recently, or null
+ * @param next the most recently issued token, if the client has not used it yet
  * @param version the version of the row that was read, or {@link Change#ABSENT}
  */
 public record ClientTokens(

@@ -6,9 +6,10 @@ import java.io.IOException;
 import java.time.Instant;
 
 /**
- * One token, which works only with its mechanism.
+ * A FAST token (XEP-0484). It is valid only with the SASL mechanism for which it was issued.
  *
- * @param passwordVersion identifies the password with which the client first logged in; the token ends with that password
+ * @param passwordVersion identifies the password with which the client first logged in; the token becomes invalid when
+ *     that password is changed
  */
 public record FastToken(
         HashedTokenMechanism mechanism, String secret, Instant issued, Instant expiry, String passwordVersion) {

@@ -23,7 +23,10 @@ import org.trestle.cluster.api.Tables;
 
 /** Stores FAST tokens in a replicated table, with one row per account and client installation. Thread-safe. */
 public final class FastTokenStore {
-    /** The maximum number of clients per account that have tokens. A further client displaces one of them. */
+    /**
+     * The maximum number of clients per account that have FAST tokens. When another client gets a token, the tokens of
+     * one existing client are deleted.
+     */
     public static final int MAX_CLIENTS_PER_ACCOUNT = 20;
 
     /** How long a token is valid. */
@@ -82,7 +85,7 @@ public final class FastTokenStore {
                 .toList();
     }
 
-    /** Returns whether the account may still log in with the password from which the token derives. */
+    /** Returns whether the password with which the client obtained this token is still valid for the account. */
     public boolean hasCurrentPassword(String jid, FastToken token) {
         return credentials.passwordVersions(jid).contains(token.passwordVersion());
     }
@@ -95,7 +98,10 @@ public final class FastTokenStore {
         return !clock.instant().isBefore(token.issued().plus(ROTATION_AGE));
     }
 
-    /** Creates a token without storing it. Returns null if this login is not entitled to one. */
+    /**
+     * Creates a token without storing it. Returns null for a guest account, and for a login that is not based on a
+     * password (an empty {@code passwordVersion}).
+     */
     public @Nullable FastToken create(String jid, HashedTokenMechanism mechanism, String passwordVersion) {
         if (passwordVersion.isEmpty() || temporary.test(jid)) {
             return null;
@@ -142,8 +148,10 @@ public final class FastTokenStore {
     }
 
     /**
-     * Deletes the rows without a valid token, and those above the limit. Clients that have never used a token go first,
-     * because some web clients invent a new ID for every page load and would otherwise displace the user's devices.
+     * Makes room for the tokens of client {@code except}. Deletes the rows of the account's other clients that have no
+     * valid token, and then further rows as needed to stay within {@link #MAX_CLIENTS_PER_ACCOUNT}. Clients that have
+     * never used a token are deleted first, because some web clients invent a new ID for every page load and would
+     * otherwise displace the user's devices.
      */
     private void evict(Change.Builder change, String jid, String except) {
         List<ClientTokens> others = new ArrayList<>();

@@ -76,7 +76,7 @@ public final class LdapClient {
 
     private static LDAPURL parseUrl(String text, boolean useTls) {
         if (!text.matches("(?i)ldaps?://[^/@?]+/?")) {
-            // The text is not quoted, because it may contain credentials.
+            // The message does not quote the URL, because the URL may contain credentials.
             throw new IllegalArgumentException(
                     "--url must have the form ldaps://HOST[:PORT] or ldap://HOST[:PORT], without a user or a path");
         }
@@ -197,7 +197,8 @@ public final class LdapClient {
     }
 
     private static LdapFailure explain(LdapStep step, LDAPException failure) {
-        // With ldaps, the library reports the handshake as part of connecting, and these errors only in its message.
+        // With ldaps, the LDAP library reports a failed TLS handshake as a general connect error. Certificate problems
+        // can therefore be recognized only by the message text.
         String message = String.valueOf(failure.getMessage());
         if (message.contains("Hostname verification failed")) {
             return new LdapFailure(

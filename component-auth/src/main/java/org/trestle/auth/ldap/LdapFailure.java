@@ -4,7 +4,7 @@ import com.unboundid.ldap.sdk.LDAPException;
 import java.net.UnknownHostException;
 import java.util.Objects;
 
-/** The directory could not be asked. The message names the cause and never contains a password. */
+/** A request to the LDAP directory failed. The message names the cause and never contains a password. */
 public final class LdapFailure extends Exception {
     private static final long serialVersionUID = 1L;
     private static final int MAX_DETAIL_CHARS = 300;

@@ -87,7 +87,10 @@ record LdapLayout(
         return Filter.createANDFilter(userFilter, Filter.createPresenceFilter(loginAttribute));
     }
 
-    /** Returns the filter for these login names. It is built as a structure, so a name cannot change its meaning. */
+    /**
+     * Returns the search filter for these login names. The filter is built from objects instead of text, so a name
+     * cannot inject filter syntax.
+     */
     Filter named(Collection<String> names) {
         List<Filter> alternatives = new ArrayList<>();
         for (String name : names) {
@@ -98,8 +101,8 @@ record LdapLayout(
     }
 
     /**
-     * Returns the local part for a value of the login attribute, or null if it is not valid in a JID. A value such as a
-     * {@code userPrincipalName} may end with this domain.
+     * Converts a value of the login attribute to the local part of a JID, or returns null if it is not valid as one.
+     * The value may end with "@" and this directory's XMPP domain, as a {@code userPrincipalName} does.
      */
     @Nullable
     String localPart(String value) {

@@ -23,7 +23,7 @@ public enum LdapOption {
         return this == PASSWORD || this == CA;
     }
 
-    /** Returns the option of the command that sets this value. */
+    /** Returns the command-line flag that sets this option. */
     public String flag() {
         return "--" + name().toLowerCase(Locale.ROOT).replace('_', '-') + (isFromFile() ? "-file" : "");
     }

@@ -18,7 +18,10 @@ enum LdapSchema {
     private static final long SECONDS_FROM_1601_TO_1970 = 11_644_473_600L;
     private static final int MAX_NAME_CHARS = 200;
 
-    /** The value with which an administrator locks an entry. Other values are lockouts, which anybody can provoke. */
+    /**
+     * The lock time with which an administrator locks an OpenLDAP entry permanently. Any other lock time is a temporary
+     * lockout after failed logins. Anybody can provoke such a lockout, so it does not count as disabling the account.
+     */
     private static final String PERMANENTLY_LOCKED = "000001010000Z";
 
     final String typeName;
@@ -66,7 +69,8 @@ enum LdapSchema {
                 ? HexFormat.of().formatHex(guid)
                 : text(entry, idAttribute).toLowerCase(Locale.ROOT);
         String changed = text(entry, "entryCSN", "modifyTimestamp", "whenChanged");
-        // Without a password policy, OpenLDAP does not record password changes, so every change has to count as one.
+        // Find a value that changes whenever the password does. OpenLDAP records the time of a password change only if
+        // it has a password policy. Without that time, every change of the entry is treated as a password change.
         String password = text(entry, "pwdLastSet", "pwdChangedTime");
         return new LdapUser(
                 name,

@@ -82,14 +82,15 @@ public final class LdapSession {
                     user.permitted(),
                     (user.permitted() ? "a member of " : "not a member of ") + layout.requiredGroup());
         }
-        // Only a client that knows the password learns that the account may not log in.
+        // Check the password first, so that only a client that knows it learns that the account may not log in.
         LoginRefusal refusal = bind(user, password, trace);
         return new Login(user, refusal != null || user.mayLogIn() ? refusal : LoginRefusal.DISABLED);
     }
 
     private @Nullable LoginRefusal bind(LdapUser user, String password, LdapStep.Trace trace) throws LdapFailure {
         if (password.isEmpty()) {
-            // Many servers accept an empty password as an anonymous bind (RFC 4513 5.1.2).
+            // Refuse an empty password without trying it, because many servers accept it as an anonymous bind (RFC 4513
+            // 5.1.2).
             trace.record(LdapStep.PASSWORD, false, "the password is empty");
             return LoginRefusal.WRONG_PASSWORD;
         }
@@ -107,7 +108,8 @@ public final class LdapSession {
                 throw new LdapFailure(LdapStep.PASSWORD, "the user's bind failed", failure);
             }
             trace.record(LdapStep.PASSWORD, false, "the directory refuses the bind: " + LdapFailure.describe(failure));
-            // Active Directory sends these codes only if the password is correct.
+            // Active Directory reports a disabled or expired account or password with a code in the diagnostic message.
+            // It sends these codes only if the password is correct, so the reason may be revealed.
             String diagnostic = String.valueOf(failure.getDiagnosticMessage());
             if (diagnostic.contains("data 533") || diagnostic.contains("data 701")) {
                 return LoginRefusal.DISABLED;
@@ -127,8 +129,9 @@ public final class LdapSession {
     }
 
     /**
-     * Lists all users. Each known name that the listing lacks is also looked up directly, so a name is absent from the
-     * result only if the directory has said so, even if the listing was truncated.
+     * Lists all users. The server may truncate the listing, so each name in {@code known} that the listing lacks is
+     * also looked up directly. A known name is therefore missing from the result only if the directory really has no
+     * such user.
      */
     public LdapListing list(Collection<String> known) throws LdapFailure {
         Map<String, List<LdapUser>> users = new TreeMap<>();
@@ -166,7 +169,10 @@ public final class LdapSession {
                 layout.schema().attributes(layout.loginAttribute()));
     }
 
-    /** Marks the members of the required group. {@code scope} is the filter with which the users were found. */
+    /**
+     * Sets {@link LdapUser#permitted} of each user according to membership in the group that is required for login.
+     * {@code scope} is the filter with which the users were found.
+     */
     private Map<String, List<LdapUser>> withPermissions(Map<String, List<LdapUser>> users, Filter scope)
             throws LdapFailure {
         String group = layout.requiredGroup();
@@ -300,7 +306,10 @@ public final class LdapSession {
         }
     }
 
-    /** Returns a DN in a form that is equal for equal names. The prefix keeps it distinct from every login name. */
+    /**
+     * Returns a normalized form of a DN, so that equivalent DNs compare equal. The result starts with {@code dn:}, so
+     * that it cannot be confused with a login name.
+     */
     private static String normalized(String dn) {
         try {
             return "dn:" + DN.normalize(dn);

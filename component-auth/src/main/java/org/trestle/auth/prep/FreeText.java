@@ -32,8 +32,8 @@ public final class FreeText {
 
     /**
      * Normalizes the text to NFC. Characters that are not in Unicode 13 are left unchanged, and the text on each side
-     * of them is normalized separately. The oldest supported Java version treats these characters in the same way, so
-     * all nodes get the same result.
+     * of them is normalized separately. Java 17, the oldest supported version, knows only Unicode 13 and behaves in
+     * this way, so nodes on all Java versions get the same result.
      */
     private static String composed(String text) {
         if (text.codePoints().allMatch(Unicode13::has)) {

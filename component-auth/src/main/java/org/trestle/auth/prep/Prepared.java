@@ -26,7 +26,8 @@ public final class Prepared {
             throw new IllegalArgumentException("the user name is empty");
         }
         String prepared = isPlainAscii(text) ? text.toLowerCase(Locale.ROOT) : caseMapped(text);
-        requireNoStructure(prepared); // Check after the mapping, which turns a full-width @ into @.
+        // The excluded characters are checked after the mapping, because it turns a full-width @ into @.
+        requireNoStructure(prepared);
         return limited(prepared, "user name");
     }
 
@@ -82,7 +83,7 @@ public final class Prepared {
         return username(text.substring(0, at)) + "@" + domain(text.substring(at + 1));
     }
 
-    /** Returns whether untrusted text prepares to the given normalised bare JID. */
+    /** Returns whether untrusted text, once normalised, equals the given normalised bare JID. */
     public static boolean isBareJid(String text, String jid) {
         try {
             return bareJid(text).equals(jid);

@@ -26,7 +26,7 @@ public final class UnicodeDomain {
         }
         try {
             String unicode = IDN.toUnicode(PrecisProfiles.IDN.enforce(domain));
-            // Convert in both directions, because toUnicode alone accepts invalid host names.
+            // Call toASCII only to validate the name, because toUnicode alone accepts invalid host names.
             IDN.toASCII(unicode, IDN.USE_STD3_ASCII_RULES);
             return unicode;
         } catch (IllegalArgumentException notIdna) {

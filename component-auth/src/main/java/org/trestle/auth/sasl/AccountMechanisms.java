@@ -171,7 +171,10 @@ public final class AccountMechanisms implements SaslMechanisms {
         return credentials.passwordVersions(success.username() + "@" + domain).contains(success.passwordVersion());
     }
 
-    /** An upgrade transfers a password equivalent, so it needs a channel on which PLAIN is allowed. */
+    /**
+     * Offers SCRAM upgrade tasks (XEP-0480) only on a channel on which PLAIN is allowed, because an upgrade transfers
+     * data that is equivalent to the password.
+     */
     @Override
     public List<String> upgradeTasks(SaslOffer offer) {
         List<ScramHash> missing = STRONGEST_FIRST.stream()

@@ -45,7 +45,10 @@ public final class FastLogin {
     private final SaslOffer offer;
     private final Parameters parameters;
 
-    /** The row and the token with which the client has authenticated, or null if it has used another mechanism. */
+    /**
+     * The client's stored tokens and, in {@code used}, the one with which it authenticated. Both are null if the client
+     * did not log in with a FAST token.
+     */
     private @Nullable ClientTokens verified;
 
     private @Nullable FastToken used;
@@ -57,7 +60,10 @@ public final class FastLogin {
         this.parameters = parameters;
     }
 
-    /** Returns the names of the mechanisms that a channel supports. A token can be replayed, so it needs what PLAIN needs. */
+    /**
+     * Returns the names of the FAST token mechanisms that a channel supports. Because a token login can be replayed,
+     * they are offered only where PLAIN is allowed: with TLS, or where plaintext is explicitly permitted.
+     */
     static List<String> mechanisms(SaslChannel channel) {
         return Arrays.stream(HashedTokenMechanism.values())
                 .filter(mechanism ->
@@ -102,7 +108,8 @@ public final class FastLogin {
             if (token.mechanism() == mechanism
                     && MessageDigest.isEqual(mechanism.proof(token.secret(), "Initiator", bindings), proof)
                     && store.hasCurrentPassword(jid, token)) {
-                // A token does not prove the password, so it must not clear the failures of somebody who guesses it.
+                // Cancel the attempt instead of reporting success. Success would reset the count of failed logins,
+                // which must keep limiting password guesses, because a token does not prove knowledge of the password.
                 attempt.cancelled();
                 if (store.isExpired(token)) {
                     return SaslStep.Failure.of(LoginRefusal.FAST_TOKEN_EXPIRED, jid);
@@ -118,8 +125,9 @@ public final class FastLogin {
     }
 
     /**
-     * Updates the client's tokens after a successful authentication, and completes with the new token, if any, once it is
-     * replicated. A login does not need a new token, so the stage fails only if an invalidation could not be committed.
+     * Updates the client's FAST tokens after a successful authentication. Completes with the newly issued token, if
+     * any, once it is replicated. If a new token cannot be stored, the result is empty and the login proceeds without
+     * one. The stage fails only if the client asked to invalidate its tokens and that could not be committed.
      */
     public CompletionStage<Optional<FastToken>> finish(SaslStep.Success success) {
         String jid = success.username() + "@" + offer.domain();
@@ -135,7 +143,8 @@ public final class FastLogin {
         if (issued == null && !firstUse && !invalidate) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
-        // The older token stays valid until the client uses the newer one, which it may never receive.
+        // Keep the older token valid until the client has used the newer one, because the client may never receive the
+        // newer one.
         FastToken current = invalidate ? null : firstUse ? used : before.current();
         CompletionStage<Boolean> written =
                 store.write(jid, new ClientTokens(before.client(), description(), current, issued, before.version()));

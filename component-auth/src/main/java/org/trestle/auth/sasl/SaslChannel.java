@@ -26,7 +26,7 @@ public record SaslChannel(
         @Nullable InetAddress peer,
         String token,
         @Nullable String edge) {
-    /** Creates the channel of a peer that does not connect through an edge. */
+    /** Creates the channel of a peer that connects directly, not through an edge proxy. */
     public SaslChannel(
             boolean secured,
             boolean plainAllowed,

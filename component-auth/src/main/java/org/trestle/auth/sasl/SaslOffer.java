@@ -3,8 +3,8 @@ package org.trestle.auth.sasl;
 import java.util.List;
 
 /**
- * The mechanisms offered on one stream. The offer is computed once per stream header, because a client may choose only
- * from that list, and SCRAM sends it a hash of the list (XEP-0474).
+ * The mechanisms offered on one stream. The offer is computed once per stream header and then kept, because the client
+ * may choose only from this list and because SCRAM sends the client a hash of it (XEP-0474).
  *
  * @param domain the stream's normalised domain, in which accounts are looked up
  * @param certified the bare JIDs in that domain that the peer's certificate identifies

@@ -32,7 +32,7 @@ public sealed interface SaslStep {
             return new Success(data, username, null, false, passwordVersion);
         }
 
-        /** Creates a success without a token. */
+        /** Creates a success for a client that did not authenticate with a token in its URL. */
         public Success(byte[] data, String username, @Nullable Instant until) {
             this(data, username, until, false);
         }

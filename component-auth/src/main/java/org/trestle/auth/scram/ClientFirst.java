@@ -50,7 +50,8 @@ record ClientFirst(
     private static @Nullable ClientFirst parseBare(
             String text, int start, char binding, @Nullable String bindingType, @Nullable String authzid) {
         String bare = text.substring(start);
-        // The first attribute may be "m=", a mandatory extension that is not supported.
+        // The first attribute must be the user name. A message that starts with "m=" (a mandatory extension) is
+        // therefore rejected; no such extension is supported.
         String[] attributes = bare.split(",", -1);
         if (attributes.length < 2) {
             return null;

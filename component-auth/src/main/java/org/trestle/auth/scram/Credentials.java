@@ -40,8 +40,8 @@ public interface Credentials {
     }
 
     /**
-     * An account that may not log in. Its keys are included, because a client that knows the password may learn the
-     * reason.
+     * An account that may not log in, and the reason. Its SCRAM keys are included so that the password can still be
+     * verified: only a client that knows the password is told the reason.
      */
     record BlockedAccount(ScramKeys keys, BlockReason reason) {}
 
@@ -64,8 +64,9 @@ public interface Credentials {
     }
 
     /**
-     * Returns the values that identify the account's current password. Each of them stays in the list until the password
-     * is changed or the account is deleted. The list is empty if the account cannot log in with a password.
+     * Returns opaque values that identify the account's current password, such as one per SCRAM key. Each value stays
+     * in the list until the password is changed or the account is deleted. The list is empty if the account cannot log
+     * in with a password.
      */
     default List<String> passwordVersions(String jid) {
         ScramKeys keys = keys(jid);
@@ -83,14 +84,17 @@ public interface Credentials {
     }
 
     /**
-     * Asks the store to add the keys that are missing for a password ({@link KeyDerivation#complete}). Call it after a
-     * successful login. Does not block.
+     * Asks the store to derive and save the SCRAM keys that the account still lacks for this password
+     * ({@link KeyDerivation#complete}). Call it after a successful login. Does not block.
      *
      * @param password the prepared password
      */
     default void addMissingKeys(String jid, String password) {}
 
-    /** Adds a key that the account lacks, unless its password is no longer the one with {@code passwordVersion}. */
+    /**
+     * Stores a SCRAM key for a hash function for which the account has none. The key is not stored if the password has
+     * changed since {@code passwordVersion} was read.
+     */
     default CompletionStage<Void> addKey(String jid, String passwordVersion, ScramKey key) {
         return CompletableFuture.failedFuture(new UnsupportedOperationException("these credentials are read-only"));
     }
