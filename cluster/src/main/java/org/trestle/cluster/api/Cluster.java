@@ -77,9 +77,8 @@ public interface Cluster {
 
     /**
      * Registers a listener that receives {@code true} when the node starts serving clients, and {@code false} when it
-     * has had no quorum for the lease time or leaves the cluster. The listener is called immediately with the current
-     * value and then for each change, in order. It may run on an
-     * event loop and must not block.
+     * has had no quorum for the lease time or leaves the cluster. The listener is called first with the current value
+     * and then for each change, in order. It runs on an event loop and must not block.
      */
     Subscription onServing(Consumer<Boolean> listener);
 }
