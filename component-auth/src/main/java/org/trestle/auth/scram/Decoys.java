@@ -4,8 +4,9 @@ import java.util.Arrays;
 import org.trestle.auth.keys.ClusterKey;
 
 /**
- * Derives decoy keys for nonexistent accounts. They are the same every time and on every node, so that an
- * unauthenticated client cannot distinguish them from real keys by asking twice. No password matches them.
+ * Derives decoy SCRAM keys for accounts that do not exist. No password matches a decoy key. The decoy for a JID is the
+ * same every time and on every node, so an unauthenticated client cannot tell it from a real key by repeating the
+ * login.
  */
 public final class Decoys {
     private final ClusterKey key;

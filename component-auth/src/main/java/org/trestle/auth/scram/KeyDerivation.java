@@ -83,14 +83,18 @@ public final class KeyDerivation implements AutoCloseable {
     }
 
     /**
-     * Adds the keys that are missing for a password: those of other hash functions, and those of its alternate form. The
-     * existing keys, which the password must match, stay as they are, because clients may have cached their salts.
+     * Derives the SCRAM keys that an account lacks: the keys for further hash functions, and the keys for the
+     * password's alternate form (with or without SASLprep). The password must match the existing keys. Those stay
+     * unchanged, because clients may have cached their salts.
      */
     public CompletionStage<ScramKeys> complete(ScramKeys keys, String password) {
         return submit(() -> withAlternateNow(withAllHashes(keys, password), password));
     }
 
-    /** Returns whether {@link #complete} would add keys for this password, which matches the keys. */
+    /**
+     * Returns whether {@link #complete} would add any keys. The caller must already have verified the password against
+     * {@code keys}.
+     */
     static boolean lacksKeys(ScramKeys keys, String password) {
         return !keys.isComplete() || lacksAlternate(keys, password);
     }
@@ -116,8 +120,8 @@ public final class KeyDerivation implements AutoCloseable {
         if (!lacksAlternate(keys, password)) {
             return keys;
         }
-        // The primary keys may have been derived from the password as it was typed now or from its SASLprep form.
-        // Derive the alternate keys from whichever form they do not match.
+        // A password has two forms: as typed, and normalized by SASLprep. The primary keys may match either form, so
+        // derive the alternate keys from the form that the primary keys do not match.
         String other = matchesNow(keys.sha1(), password) ? SaslPrep.of(password) : password;
         return keys.withAlternate(ScramKeys.from(
                 keys.all().stream().map(key -> rederive(key, other)).toList()));
@@ -152,7 +156,7 @@ public final class KeyDerivation implements AutoCloseable {
         return fits || fitsOther;
     }
 
-    /** Whether a key was made from exactly this password. */
+    /** Returns whether the key was derived from exactly this password string. */
     public static boolean matchesNow(ScramKey key, String password) {
         return MessageDigest.isEqual(rederive(key, password).storedKey(), key.storedKey());
     }

@@ -41,7 +41,7 @@ public record ScramKey(ScramHash hash, byte[] salt, int iterations, byte[] store
                 .encodeToString(Arrays.copyOf(ScramHash.SHA_256.hmac(serverKey, salt), VERSION_OCTETS));
     }
 
-    /** Whether both are for the same hash function and have the same salt and iterations. */
+    /** Returns whether this key and {@code other} have the same hash function, salt and iteration count. */
     boolean hasSaltOf(ScramKey other) {
         return hash == other.hash && iterations == other.iterations && Arrays.equals(salt, other.salt);
     }

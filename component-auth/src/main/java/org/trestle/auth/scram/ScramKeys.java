@@ -14,14 +14,16 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One password's keys, at most one for each hash function. A password that was set on this server has all of them. An
- * account that was imported from another server may have only some, and an account without a local password has none.
+ * The SCRAM keys of one password, at most one for each hash function. A password that was set on this server has all of
+ * them. An account that was imported from another server may have only some, and an account without a local password
+ * has none.
  *
- * @param all the keys, weakest hash function first
- * @param alternate the keys for the SASLprep form of the password if that form differs, because clients may compute
- *     their proof from either form. They have the same salts and iteration counts as the primary keys, because the
- *     server sends those before it knows which form the client uses. Null if the forms are equal, or if the server has
- *     not seen the password in plain text since the keys were imported or set by a release without alternate keys
+ * @param all the primary keys, weakest hash function first
+ * @param alternate the keys for the password's second form. SASLprep changes some passwords, and a client may compute
+ *     its proof from either form. These keys share the salts and iteration counts of the primary keys, because the
+ *     server sends those before it knows which form the client uses. The value is null if the two forms are equal. It
+ *     is also null for keys that were imported or set by an older release, until the server sees the password in plain
+ *     text.
  */
 public record ScramKeys(List<ScramKey> all, @Nullable ScramKeys alternate) {
 
@@ -40,12 +42,12 @@ public record ScramKeys(List<ScramKey> all, @Nullable ScramKeys alternate) {
         }
     }
 
-    /** Creates the complete keys of a password that has only one form. */
+    /** Creates a key set with all three hash functions and no alternate keys. */
     public ScramKeys(ScramKey sha1, ScramKey sha256, ScramKey sha512) {
         this(List.of(sha1, sha256, sha512), null);
     }
 
-    /** Creates the keys of a password that has only one form, from keys in any order. */
+    /** Creates a key set without alternate keys. The keys may be given in any order. */
     public static ScramKeys from(Collection<ScramKey> keys) {
         return new ScramKeys(
                 keys.stream().sorted(Comparator.comparing(ScramKey::hash)).toList(), null);
@@ -113,7 +115,7 @@ public record ScramKeys(List<ScramKey> all, @Nullable ScramKeys alternate) {
         encode(sha512(), out);
     }
 
-    /** Reads what {@link #encode} wrote; throws {@link IllegalArgumentException} when it is something else. */
+    /** Reads the keys that {@link #encode} wrote. Throws {@link IllegalArgumentException} if the data is malformed. */
     public static ScramKeys decode(DataInputStream in) throws IOException {
         return new ScramKeys(decode(ScramHash.SHA_1, in), decode(ScramHash.SHA_256, in), decode(ScramHash.SHA_512, in));
     }

@@ -40,8 +40,9 @@ public final class ScramServer {
     private @Nullable ClientFirst opening;
     private @Nullable ScramKey key;
     /**
-     * The key for the password's alternate form, or a decoy key if there is none. Every proof is checked against two
-     * keys, so that timing does not reveal whether an alternate form exists.
+     * The key for the password's alternate form (with or without SASLprep), or a decoy key if the account has no such
+     * key. Every proof is checked against both the primary key and this one, so that timing does not reveal whether an
+     * alternate form exists.
      */
     private @Nullable ScramKey otherKey;
 
@@ -113,7 +114,10 @@ public final class ScramServer {
         return new Proven(verifier.getBytes(StandardCharsets.US_ASCII), username);
     }
 
-    /** Returns the version of the key against which this exchange checks the proof; see {@link Credentials#passwordVersions}. */
+    /**
+     * Returns an identifier of the stored key against which this exchange checks the client's proof. The identifier
+     * changes when the password changes; see {@link Credentials#passwordVersions}.
+     */
     public String passwordVersion() {
         return key == null ? "" : key.version();
     }

@@ -28,7 +28,10 @@ final class ScramText {
         }
     }
 
-    /** The value of {@code name=value}, or null when the attribute is another one or has no value. */
+    /**
+     * Returns the value of an attribute of the form {@code name=value}, or null if the attribute has a different name
+     * or an empty value.
+     */
     static @Nullable String value(char name, String attribute) {
         return attribute.length() > 2 && attribute.charAt(0) == name && attribute.charAt(1) == '='
                 ? attribute.substring(2)

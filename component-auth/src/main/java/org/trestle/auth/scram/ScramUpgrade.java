@@ -4,7 +4,10 @@ import java.security.SecureRandom;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** One upgrade task (XEP-0480 3), in which a client computes a key that its account lacks from the password. */
+/**
+ * One SCRAM upgrade task (XEP-0480 section 3). The account lacks a key for one hash function, so the client hashes its
+ * password with a new salt, and the server stores the resulting key.
+ */
 public final class ScramUpgrade {
     private final Credentials credentials;
     private final String jid;
@@ -38,7 +41,10 @@ public final class ScramUpgrade {
         return KeyDerivation.ITERATIONS;
     }
 
-    /** Stores the key for the client's {@code SaltedPassword}. Returns null if that has the wrong length. */
+    /**
+     * Derives a key from the client's {@code SaltedPassword} and adds it to the account. Returns null if
+     * {@code saltedPassword} has the wrong length.
+     */
     public @Nullable CompletionStage<Void> store(byte[] saltedPassword) {
         return saltedPassword.length == hash.octets()
                 ? credentials.addKey(

@@ -128,8 +128,8 @@ final class BarChart {
     }
 
     /**
-     * Returns the index of a server's color. Colors 0 and 1 look similar: 0 is for the first server, and 1 is for its
-     * variants, whose names start with the first server's name.
+     * Returns the index of the color for a server's bars. The first server gets color 0. Its variants, whose names
+     * start with the first server's name, get the similar color 1. Other servers get the remaining colors.
      */
     private int color(String server) {
         List<String> servers = results.servers();

@@ -28,7 +28,7 @@ public record BenchmarkPage(String name, String title, String conditions, String
         Results run() throws IOException;
     }
 
-    /** Consumes the benchmark's own options, without starting anything. */
+    /** Parses the benchmark's own options and returns the measurement to run. It must not start any server. */
     public interface Planner {
         Measurement plan(Path distribution, Path scratch, BenchmarkArguments arguments);
     }
@@ -51,7 +51,9 @@ public record BenchmarkPage(String name, String title, String conditions, String
         }
     }
 
-    /** Measures or reads the results, and writes the page. */
+    /**
+     * Runs the measurement, or reads the stored results if {@code --redraw} is given, and then writes the results page.
+     */
     public Results run(Path distribution, Path scratch, BenchmarkArguments arguments, Planner planner)
             throws IOException {
         Path output = Path.of(arguments.text("--output", "docs/bench"));

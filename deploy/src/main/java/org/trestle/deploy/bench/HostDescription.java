@@ -22,7 +22,7 @@ public final class HostDescription {
                 .map(line -> line.substring(line.indexOf(':') + 1).strip())
                 .findFirst()
                 .orElse("an unnamed processor");
-        // Count all cores. The cores available to this process exclude the one reserved for the server.
+        // Count the cores in /proc/cpuinfo. Java's own count omits the core that is reserved for the server under test.
         long cores = lines.stream().filter(line -> line.startsWith("processor")).count();
         String kernel = System.getProperty("os.version").replaceAll("^(\\d+\\.\\d+).*", "$1");
         return cores + " cores of " + model + ", Linux " + kernel;

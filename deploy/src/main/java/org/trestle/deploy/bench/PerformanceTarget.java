@@ -10,8 +10,8 @@ import java.util.OptionalDouble;
  * A performance target: an upper limit for one server's result in a workload.
  *
  * @param server the server to which the target applies
- * @param share the limit as a multiple of the best result of {@code others}, or the absolute limit if that list is
- *     empty
+ * @param share the factor by which the best result of {@code others} is multiplied to get the limit. If {@code others}
+ *     is empty, this value is the limit itself.
  * @param others the servers to compare with
  */
 public record PerformanceTarget(String server, double share, List<String> others) {

@@ -56,7 +56,8 @@ public record ResourceUsage(long cpuMicros, long memoryBytes) {
     }
 
     /**
-     * Returns the fields after the second one, which is the program name in parentheses and may contain any character.
+     * Splits a {@code /proc} stat line into fields, starting with the third. The second field is the program name in
+     * parentheses, which may contain spaces or any other character.
      */
     private static String[] fields(String stat) {
         return stat.substring(stat.lastIndexOf(')') + 2).split(" ");

@@ -51,7 +51,7 @@ public final class Results {
         }
     }
 
-    /** The key of the fact that holds the number of rounds. */
+    /** The name under which {@link #note} records the number of benchmark rounds. */
     static final String ROUNDS = "rounds";
 
     private final Map<String, Row> rows = new LinkedHashMap<>();
@@ -63,12 +63,12 @@ public final class Results {
         facts.put(fact, value.toString());
     }
 
-    /** Returns a recorded fact, or a question mark if it is missing. */
+    /** Returns the value that {@link #note} recorded under this name, or a question mark if there is none. */
     public String fact(String name) {
         return facts.getOrDefault(name, "?");
     }
 
-    /** Returns whether the fact was recorded. */
+    /** Returns whether {@link #note} has recorded a value under this name. */
     public boolean noted(String name) {
         return facts.containsKey(name);
     }

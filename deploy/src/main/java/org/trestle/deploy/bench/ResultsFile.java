@@ -8,10 +8,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads and writes results as tab-separated lines. The aim, sample and failed lines belong to the preceding workload.
+ * Reads and writes benchmark results as lines with tab-separated fields. The first field is the type of the line.
  *
- * <p>The line formats are {@code fact NAME VALUE}, {@code server NAME RELEASE}, {@code workload TITLE UNIT}, {@code aim
- * SERVER LIMIT [OTHER SERVER]...}, {@code sample SERVER VALUE NOTE} and {@code failed SERVER REASON}.
+ * <p>The formats are {@code fact NAME VALUE}, {@code server NAME RELEASE}, {@code workload TITLE UNIT}, {@code aim
+ * SERVER LIMIT [OTHER SERVER]...} for a performance target, {@code sample SERVER VALUE NOTE} and {@code failed SERVER
+ * REASON}. Lines of the last three types belong to the preceding {@code workload} line.
  */
 final class ResultsFile {
     private static final String FIRST =

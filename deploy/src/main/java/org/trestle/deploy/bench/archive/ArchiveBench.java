@@ -71,7 +71,10 @@ public final class ArchiveBench {
         };
     }
 
-    /** The servers share one directory, so that each deletes the large archive of the previous one. */
+    /**
+     * Creates the servers to measure. They all use the same directory to save disk space: starting a server deletes the
+     * large archive of the previous server.
+     */
     private static List<XmppBenchmarkServer> servers(Path distribution, Path directory, BenchmarkArguments arguments) {
         List<XmppBenchmarkServer> servers = new ArrayList<>();
         for (String name : arguments.choices("--servers", "one-node", "three-nodes", "prosody", "ejabberd")) {

@@ -20,7 +20,10 @@ import org.trestle.store.codec.SequencedOperation;
  * The accounts' messages are interleaved, as they are in a real database.
  */
 final class ArchiveFiller {
-    /** Trestle's copies get sequence numbers from here on, far above those that the node has assigned. */
+    /**
+     * The lowest sequence number for the duplicated messages that this class inserts into Trestle's archive. It is far
+     * above the numbers that the server has assigned itself.
+     */
     private static final long FIRST_SEQUENCE = 1L << 40;
 
     private static final String COPIES =
@@ -58,7 +61,10 @@ final class ArchiveFiller {
 
     private ArchiveFiller() {}
 
-    /** Adds the copies with the numbers from {@code first} to {@code end}, exclusive. */
+    /**
+     * Inserts duplicates of each archived message. The duplicates are numbered from {@code first}, inclusive, to
+     * {@code end}, exclusive.
+     */
     static void fill(XmppBenchmarkServer server, Instant start, int first, int end) throws IOException {
         String script = (server instanceof TrestleXmppServer
                         ? TRESTLE
@@ -75,7 +81,7 @@ final class ArchiveFiller {
         } catch (SQLException failed) {
             throw new IOException("could not fill " + server.archiveFile() + ": " + failed.getMessage(), failed);
         }
-        // Otherwise the kernel would write the file while the queries are measured.
+        // Flush the database file now, so that the kernel does not write it to disk while the queries are measured.
         try (FileChannel file = FileChannel.open(server.archiveFile(), StandardOpenOption.WRITE)) {
             file.force(false);
         }

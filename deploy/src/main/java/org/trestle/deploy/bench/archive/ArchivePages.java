@@ -21,7 +21,7 @@ final class ArchivePages implements Conversation {
     private Instant previous = Instant.MIN;
     private int results;
 
-    /** @param starts gives the time at which the next page starts, or null for the newest page */
+    /** @param starts supplies the start time of each page to request, or null to request the newest page */
     ArchivePages(ResumableClient client, Consumer<String> failures, Supplier<@Nullable Instant> starts) {
         this.client = client;
         this.failures = failures;

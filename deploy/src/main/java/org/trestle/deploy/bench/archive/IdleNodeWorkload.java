@@ -19,7 +19,10 @@ final class IdleNodeWorkload implements Workload<XmppBenchmarkServer> {
     private static final int CLIENTS = 2;
     private static final int MESSAGES_PER_SECOND = 20;
     private static final Duration CHAT_TIME = Duration.ofSeconds(2);
-    /** The JIT compiler frees its working memory five seconds after it has last used it. */
+    /**
+     * How long the node stays idle before its memory is measured. The JIT compiler frees its working memory five
+     * seconds after the last use.
+     */
     private static final Duration QUIET_TIME = Duration.ofSeconds(10);
 
     @Override

@@ -22,9 +22,15 @@ import org.trestle.deploy.bench.server.ServerSettings;
 import org.trestle.deploy.bench.server.TrestleXmppServer;
 import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
-/** Measures the time of a page and the server's memory, with a small and then with a large number of archived messages. */
+/**
+ * Measures the time to fetch one page of an archive (XEP-0313) and the server's memory usage, first with few and then
+ * with many archived messages.
+ */
 final class PagesWorkload implements Workload<XmppBenchmarkServer> {
-    /** Each account sends one message and receives one, and the archives are filled with copies of them. */
+    /**
+     * The number of real messages in each account's archive: one sent and one received. The benchmark fills the
+     * archives with duplicates of these messages.
+     */
     static final int ORIGINALS_PER_ACCOUNT = 2;
 
     static final int SMALL_MESSAGES = 100_000;
@@ -32,7 +38,10 @@ final class PagesWorkload implements Workload<XmppBenchmarkServer> {
     private static final int READERS = 200;
     private static final int WARM_UP_QUERIES_IN_FLIGHT = 4;
     private static final double GROWTH_TARGET = 2;
-    /** Memory must not grow. The tolerance covers the variation between two starts of a node. */
+    /**
+     * The allowed ratio of the memory usage with large archives to that with small ones. Memory must not grow with the
+     * archives; the extra 10 % covers the variation between two starts of a node.
+     */
     private static final double MEMORY_TARGET = 1.1;
 
     private record Phase(TrafficMeasurement anyPage, TrafficMeasurement newestPage, long memoryBytes, long fileBytes) {}

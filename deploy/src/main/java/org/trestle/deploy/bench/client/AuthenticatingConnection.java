@@ -131,7 +131,9 @@ final class AuthenticatingConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Sends the acknowledgements for everything that one read delivered. */
+    /**
+     * Flushes the output, such as XEP-0198 acknowledgements, that was queued while the input of this read was handled.
+     */
     @Override
     public void channelReadComplete(ChannelHandlerContext context) {
         flush();

@@ -13,7 +13,10 @@ public final class DirectChat implements Conversation {
     private Runnable delivered = () -> {};
     private long sent;
 
-    /** Takes over the recipient's stanza handler. */
+    /**
+     * Creates a chat from {@code sender} to {@code recipient}. It replaces the recipient's stanza handler with one that
+     * verifies the deliveries.
+     */
     public DirectChat(LoadGenerator generator, ResumableClient sender, ResumableClient recipient) {
         this.sender = sender;
         this.recipient = recipient.jid();
@@ -25,7 +28,10 @@ public final class DirectChat implements Conversation {
         });
     }
 
-    /** Makes each client write to the next one. Neighbors are connected to different nodes of a cluster. */
+    /**
+     * Creates one chat from each client to the next client in the list, and from the last to the first. In a cluster,
+     * adjacent clients are connected to different nodes.
+     */
     public static List<DirectChat> ring(LoadGenerator generator, List<ResumableClient> clients) throws IOException {
         return generator.call(() -> IntStream.range(0, clients.size())
                 .mapToObj(i -> new DirectChat(generator, clients.get(i), clients.get((i + 1) % clients.size())))

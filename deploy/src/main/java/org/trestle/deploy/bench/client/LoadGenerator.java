@@ -47,7 +47,10 @@ public final class LoadGenerator implements AutoCloseable {
     private static final int LOGINS_TIMEOUT_SECONDS = 900;
     private static final int POLL_MILLIS = 20;
     private static final int HOSTS_PER_NETWORK = 250;
-    /** Clients derive each key once, as real clients do, so key derivation is no part of a repeated login. */
+    /**
+     * Caches the SCRAM salted passwords, as real clients do, so that a repeated login does not run the key derivation
+     * again.
+     */
     private static final Map<String, byte[]> SALTED_PASSWORDS = new ConcurrentHashMap<>();
 
     private final EventLoopGroup group = new MultiThreadIoEventLoopGroup(
@@ -62,14 +65,15 @@ public final class LoadGenerator implements AutoCloseable {
         tls = SslContextBuilder.forClient()
                 .trustManager(InsecureTrustManagerFactory.INSTANCE)
                 .endpointIdentificationAlgorithm(null)
-                // All servers must do the same key exchange, and the peers lack the post-quantum one.
+                // Offer only classical groups, so that all servers under test do the same key exchange. Prosody and
+                // ejabberd lack the post-quantum one.
                 .option(OpenSslContextOption.GROUPS, new String[] {"X25519", "P-256"})
                 .build();
     }
 
     /**
-     * Logs in clients, which take the endpoints and the accounts in rotation. Each client has its own loopback address,
-     * so that the default limits per address apply as they would to real users.
+     * Logs in {@code count} clients, assigning endpoints and accounts round-robin. Each client connects from its own
+     * loopback address, so that the server's default per-address limits apply as they would to real users.
      */
     public List<ResumableClient> login(List<ClientEndpoint> endpoints, int count) throws IOException {
         List<ResumableClient> added = new ArrayList<>();

@@ -27,7 +27,10 @@ public final class ResumableClient implements AuthenticatingConnection.Listener 
     private final InetSocketAddress source;
     private ClientEndpoint endpoint;
     private @Nullable AuthenticatingConnection connection;
-    /** Completes when the session is established or resumed. It is null at all other times. */
+    /**
+     * The future of the login or resumption in progress, or null if none is in progress. It completes when the session
+     * is established or resumed.
+     */
     private @Nullable CompletableFuture<Void> connecting;
 
     private Consumer<String> handler = stanza -> {};
@@ -77,7 +80,7 @@ public final class ResumableClient implements AuthenticatingConnection.Listener 
         return established;
     }
 
-    /** Declares that the connection is about to be lost. */
+    /** Marks the next disconnection as expected, so that it does not fail the measurement. */
     public void expectDisconnect() {
         disconnectExpected = true;
     }

@@ -13,7 +13,10 @@ public final class TrafficDriver {
 
     // The remaining fields are confined to the event loop.
     private final ArrayDeque<Conversation> idle = new ArrayDeque<>();
-    /** The times at which paced messages were due that are still waiting for an idle conversation. */
+    /**
+     * The scheduled send times of the messages that are late because no conversation was idle. Used only when sending
+     * at a fixed rate.
+     */
     private final ArrayDeque<Long> overdue = new ArrayDeque<>();
 
     private final DelayHistogram delays = new DelayHistogram();
@@ -21,7 +24,7 @@ public final class TrafficDriver {
     private int window;
     private int inFlight;
     private long delivered;
-    /** Changes whenever the load stops, which cancels the timer of a paced load. */
+    /** Changes whenever the load stops. The timer of a fixed-rate load ends when it sees a different value. */
     private int generation;
 
     /** @param processes the server's processes, whose CPU time is measured */
@@ -65,7 +68,10 @@ public final class TrafficDriver {
         generator.schedule(() -> sendDue(startedIn, nextDue, meanIntervalNanos), nextDue - System.nanoTime());
     }
 
-    /** The delay counts from the time at which the message was due, so a stalled server cannot hide its stall. */
+    /**
+     * Sends a message in an idle conversation. Its latency is measured from {@code due}, the scheduled send time, so
+     * that it includes any time for which a stalled server delayed the sending.
+     */
     private void send(long due) {
         Conversation conversation = idle.remove();
         inFlight++;

@@ -2,7 +2,10 @@ package org.trestle.deploy.bench.client;
 
 import java.util.Locale;
 
-/** The messages that were delivered in a period, with their cost and their delay until the last recipient had them. */
+/**
+ * The result of one measurement period: the number of delivered messages, the CPU time used, and the latency until a
+ * message reached its last recipient.
+ */
 public record TrafficMeasurement(long messages, CpuReading cpu, double medianMillis, double p99Millis) {
 
     public double microsPerMessage() {

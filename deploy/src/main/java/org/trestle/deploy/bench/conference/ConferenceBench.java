@@ -71,7 +71,7 @@ public final class ConferenceBench {
         if (options.runs("chat")) {
             workloads.add(new ChatWorkload(options, fsyncMillis));
         }
-        // The storm leaves the cluster with two nodes, so only a workload that starts a new server may follow it.
+        // The reconnect storm kills one of the three nodes, so any workload added after it must start a new server.
         if (options.runs("storm")) {
             workloads.add(new ReconnectStormWorkload(options.stormSessions()));
         }

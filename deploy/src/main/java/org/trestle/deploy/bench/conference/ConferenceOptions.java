@@ -18,7 +18,10 @@ record ConferenceOptions(
         List<String> scaleServers) {
 
     private static final int MAX_IDLE_CLIENTS = 100_000;
-    /** The descriptors that the load generator and a server need for other purposes than clients. */
+    /**
+     * The number of file descriptors that the load generator and a server each need in addition to those for client
+     * connections.
+     */
     private static final int SPARE_DESCRIPTORS = 1000;
 
     static ConferenceOptions parse(BenchmarkArguments arguments) {
@@ -45,7 +48,10 @@ record ConferenceOptions(
         return workloads.contains(workload);
     }
 
-    /** The meetings have already warmed up most of the code that chat uses. */
+    /**
+     * Returns the warm-up time of the chat workload. It is shorter if the meetings workload runs first, because that
+     * warms up most of the same server code.
+     */
     int chatWarmUpSeconds() {
         return runs("meetings") ? warmUpSeconds / 6 : warmUpSeconds;
     }

@@ -9,12 +9,16 @@ import org.trestle.deploy.bench.client.ElementText;
 import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
 /**
- * One room and its participants. Every stanza carries the room's next sequence number, and is complete when each of its
- * recipients has received it once. Any other numbered stanza is a duplicate or out of order.
+ * One room and its participants, who exchange one stanza at a time. Each stanza carries the room's next sequence
+ * number, and counts as delivered when each of its recipients has received it once. A received stanza with any other
+ * number is a duplicate or out of order.
  */
 final class Meeting implements Conversation {
     static final int PARTICIPANTS = 5;
-    /** The repeating mix of stanzas: Chat, Presence update, IQ to the focus, Leave and Join. */
+    /**
+     * The repeating sequence of stanzas in a meeting, one letter each: C is a chat message, P a presence update, I an
+     * IQ to the conference focus, L a leave and J a join.
+     */
     private static final String MIX = "CPICPCIPCLJCPICPCIPC";
 
     private static final int EVERYONE = (1 << PARTICIPANTS) - 1;
@@ -28,7 +32,10 @@ final class Meeting implements Conversation {
     private long sequence;
     /** One bit for each participant that has not received the current stanza. */
     private int awaited;
-    /** The participant that is joining and has not received the subject, or -1. */
+    /**
+     * The index of the participant whose join is in progress, or -1 if there is none. The join ends when the
+     * participant receives the room's subject.
+     */
     private int joining = -1;
     /** The number of other occupants whose presence the joining participant has not received. */
     private int awaitedOccupants;
@@ -36,13 +43,14 @@ final class Meeting implements Conversation {
     private boolean unlocking;
     private int sender;
 
-    /** @param participants sends a stanza as each of the participants */
+    /** @param participants one function per participant, which sends a stanza from that participant */
     Meeting(int number, String focus, List<Consumer<String>> participants, Consumer<String> failures) {
         this.room = "meeting" + number + "@" + XmppBenchmarkServer.ROOMS;
         this.focus = focus;
         this.participants = participants;
         this.failures = failures;
-        // The rooms start at different points of the mix, so that their joins do not coincide.
+        // Each room starts at a different position in the stanza sequence MIX, so that the rooms' joins do not
+        // coincide.
         int offset = number % MIX.length();
         this.step = MIX.charAt(offset) == 'J' ? offset + 1 : offset;
     }

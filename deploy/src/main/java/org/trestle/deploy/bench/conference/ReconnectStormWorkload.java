@@ -15,8 +15,9 @@ import org.trestle.deploy.bench.server.TrestleXmppServer;
 import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
 /**
- * Kills the node of many sessions, and measures the time until all have resumed on the other nodes. A server with one
- * node cannot resume them, so its result is the time that it needs to log the same clients in.
+ * Kills a node that has many sessions, and measures the time until all of them have resumed on the other nodes. A
+ * single-node server has no other node on which to resume, so its result is the time to log in the same number of
+ * clients.
  */
 final class ReconnectStormWorkload implements Workload<XmppBenchmarkServer> {
     private static final double TARGET = 0.5;
@@ -75,7 +76,8 @@ final class ReconnectStormWorkload implements Workload<XmppBenchmarkServer> {
             }
         });
 
-        // The first message is delivered before the crash, the second is in flight, and the third is sent after it.
+        // Each client gets three messages: the first is delivered before the node is killed, the second is in flight at
+        // that moment, and the third is sent afterwards.
         generator.run(() -> sendToAll(senders, clients, 1));
         awaitDeliveries(generator, deliveries, 1);
         generator.run(() -> {

@@ -64,7 +64,8 @@ final class ScaleWorkload implements Workload<XmppBenchmarkServer> {
     @Override
     public Sample run(XmppBenchmarkServer server) throws IOException {
         try (LoadGenerator generator = new LoadGenerator()) {
-            // The first tenth of the clients loads and compiles the server's code, which is not a cost per client.
+            // Log in a tenth of the clients before the baseline measurement. These logins make the server load and
+            // compile code, and that memory must not count as a cost per client.
             List<ResumableClient> all = new ArrayList<>(generator.login(ClientEndpoint.tcp(server), clients / 10));
             long before = server.settledMemoryBytes();
             int added = clients - all.size();

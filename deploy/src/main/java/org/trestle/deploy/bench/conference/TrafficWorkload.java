@@ -34,7 +34,7 @@ abstract class TrafficWorkload implements Workload<XmppBenchmarkServer> {
     private final int warmUpSeconds;
     private final String growingUnit;
 
-    /** @param growingUnit the plural noun for a conversation in the results, such as "rooms" */
+    /** @param growingUnit the word for the conversations in the results table, in the plural, such as "rooms" */
     TrafficWorkload(
             ConferenceOptions options, double fsyncMillis, int conversations, int warmUpSeconds, String growingUnit) {
         this.options = options;
@@ -44,7 +44,7 @@ abstract class TrafficWorkload implements Workload<XmppBenchmarkServer> {
         this.growingUnit = growingUnit;
     }
 
-    /** Logs in the clients of further conversations, which are numbered from {@code first}. */
+    /** Logs in clients and creates {@code count} additional conversations, numbered from {@code first}. */
     abstract List<? extends Conversation> open(
             LoadGenerator generator, XmppBenchmarkServer server, int first, int count) throws IOException;
 
@@ -91,7 +91,10 @@ abstract class TrafficWorkload implements Workload<XmppBenchmarkServer> {
         }
     }
 
-    /** Returns the measurement of the second minute, if the server is new and the warm-up is long enough. */
+    /**
+     * Keeps the load running for the warm-up time. If the server was newly started and the warm-up lasts at least two
+     * minutes, this method measures the second minute and returns the result. Otherwise it returns null.
+     */
     private @Nullable TrafficMeasurement warmUp(LoadGenerator generator, TrafficDriver driver, long seconds)
             throws IOException {
         if (!needsFreshServer() || seconds < 2 * MINUTE_SECONDS) {

@@ -25,7 +25,8 @@ final class FastClock {
                 "+0 x" + times,
                 "FAKETIME_DONT_FAKE_MONOTONIC",
                 "0",
-                // Without this, Java threads wait on the real clock for a deadline computed from the accelerated one.
+                // Enable libfaketime's fix for monotonic timed waits. Without it, Java threads compute a deadline from
+                // the accelerated clock but wait for it on the real clock.
                 "FAKETIME_FORCE_MONOTONIC_FIX",
                 "1",
                 // This makes Netty wait on a timerfd instead of in epoll_pwait2, which libfaketime does not intercept.

@@ -21,8 +21,8 @@ public final class IdleBench {
     private static final long MIB = 1 << 20;
 
     /**
-     * The delay between restarts. A new node is still JIT compiling, on cores that it would not share with the next
-     * node in production.
+     * The delay between the restarts of two nodes. A node that has just started is still JIT compiling, which would
+     * slow the start of the next node on this host. In production the nodes do not share cores.
      */
     private static final int RESTART_INTERVAL_SECONDS = 10;
 

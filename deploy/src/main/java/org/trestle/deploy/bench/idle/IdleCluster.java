@@ -177,8 +177,8 @@ final class IdleCluster implements AutoCloseable {
     }
 
     /**
-     * Returns the highest term in the logs. The nodes are not queried, because a command would increase their memory
-     * usage.
+     * Returns the highest Raft term that appears in the nodes' log files. It reads the files rather than querying the
+     * nodes, because a console command would increase their memory usage.
      */
     long term() throws IOException {
         long term = 0;

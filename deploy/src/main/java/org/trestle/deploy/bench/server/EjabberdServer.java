@@ -121,7 +121,10 @@ public final class EjabberdServer implements XmppBenchmarkServer {
         startAgain();
     }
 
-    /** Returns the last listener of the configuration, and the options that it needs. */
+    /**
+     * Returns the configuration text for federation: the server-to-server listener, which must end the list of
+     * listeners, and a top-level option. The text is empty if federation is off.
+     */
     private String federationOptions() {
         return settings.federates()
                 ? "- { port: 5269, ip: \"" + settings.host(0)
@@ -129,7 +132,10 @@ public final class EjabberdServer implements XmppBenchmarkServer {
                 : "";
     }
 
-    /** Returns the last module of the configuration, and the options that it needs. */
+    /**
+     * Returns the configuration text for message archives: {@code mod_mam}, which must end the list of modules, and any
+     * top-level SQL options. The text is empty if archives are off.
+     */
     private String archiveOptions() {
         return switch (settings.archives()) {
             case OFF -> "";

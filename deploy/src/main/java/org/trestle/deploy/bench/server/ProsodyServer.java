@@ -162,7 +162,7 @@ public final class ProsodyServer implements XmppBenchmarkServer {
 
     @Override
     public void createRosters() {
-        // The roster files were written before the server started.
+        // Nothing to do: the roster files were written before the server started.
     }
 
     @Override

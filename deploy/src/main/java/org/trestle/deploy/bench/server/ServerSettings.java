@@ -37,7 +37,10 @@ public record ServerSettings(boolean singleAddress, Archives archives, int site)
         return "127.0." + site + "." + (node + 1);
     }
 
-    /** Returns the domain. That of a federating peer is its IP address, so that it needs no DNS. */
+    /**
+     * Returns the XMPP domain. With federation, the domain is the server's IP address, so that the other server can
+     * reach it without DNS.
+     */
     public String domain() {
         return federates() ? host(0) : XmppBenchmarkServer.DOMAIN;
     }

@@ -29,7 +29,10 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
     private static final int CLUSTER = 25290;
     private static final String SINGLE_ADDRESS_OPTIONS =
             "clients.plain-on-loopback = true, limits.unauthenticated-per-address = 1000";
-    /** The highest value of the rate limits of federation. The peers run without rate limits too. */
+    /**
+     * The highest value that Trestle accepts for its federation rate limits. It effectively disables them, because
+     * Prosody and ejabberd are also measured without rate limits.
+     */
     private static final String UNLIMITED = "4194304";
 
     private static final int UNCOMMIT_MILLIS = 1500;
@@ -85,7 +88,10 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
         return domainOf(settings);
     }
 
-    /** Trestle does not accept an IP address as its domain, but it can be given the address of a remote domain. */
+    /**
+     * Returns the XMPP domain of a server. With federation it is a name, because Trestle does not accept an IP address
+     * as its domain. No DNS is needed, because the address of a remote domain can be configured.
+     */
     private static String domainOf(ServerSettings server) {
         return server.federates() ? "site" + server.site() + ".test" : DOMAIN;
     }
@@ -134,7 +140,10 @@ public final class TrestleXmppServer implements XmppBenchmarkServer {
         }
     }
 
-    /** Returns false for a baseline from before message archives, which came with SQLite. */
+    /**
+     * Returns whether the Trestle build under test supports message archives. Older builds, which serve as baselines,
+     * lack both archives and the SQLite library, so this method looks for that library.
+     */
     private boolean hasArchives() throws IOException {
         try (Stream<Path> libraries = Files.list(distribution.resolve("lib"))) {
             return libraries.anyMatch(file -> file.getFileName().toString().startsWith("sqlite"));

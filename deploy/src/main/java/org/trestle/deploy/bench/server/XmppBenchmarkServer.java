@@ -36,8 +36,9 @@ public interface XmppBenchmarkServer extends BenchmarkServer {
     Path archiveFile() throws IOException;
 
     /**
-     * Returns how long this server warms up if Trestle warms up for the given time. Prosody is interpreted and ejabberd is
-     * compiled when it is loaded, so a few seconds are sufficient for them.
+     * Returns the warm-up time for this server, given the warm-up time for Trestle. The default is at most five
+     * seconds. That is sufficient for Prosody, which is interpreted, and for ejabberd, which is compiled when it is
+     * loaded.
      */
     default Duration warmUp(int trestleSeconds) {
         return Duration.ofSeconds(Math.min(trestleSeconds, 5));
@@ -52,7 +53,10 @@ public interface XmppBenchmarkServer extends BenchmarkServer {
     /** Returns the address for components, without TLS. */
     InetSocketAddress components();
 
-    /** Returns the address for receiving clients, which is on another node if there is one. */
+    /**
+     * Returns the address to which the clients that receive messages connect. In a cluster, it is on a different node
+     * than {@link #clients}.
+     */
     default InetSocketAddress otherClients() {
         return clients();
     }
@@ -62,7 +66,7 @@ public interface XmppBenchmarkServer extends BenchmarkServer {
         return List.of(clients());
     }
 
-    /** Returns the address for receiving components. */
+    /** Returns the address to which the components that receive messages connect. */
     default InetSocketAddress otherComponents() {
         return components();
     }
