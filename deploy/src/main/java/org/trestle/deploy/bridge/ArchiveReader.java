@@ -15,13 +15,16 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.deploy.history.HistoryEvent.EventType;
 import org.trestle.deploy.history.HistoryFile;
 
-/** A client that reads whole archives (XEP-0313) through one node, and records their messages in a history. */
+/**
+ * A client that reads whole archives (XEP-0313) through one node, and records their messages in the event history of a
+ * fault test.
+ */
 public final class ArchiveReader implements SampleClient.Listener, AutoCloseable {
     private static final Duration PAGE_TIMEOUT = Duration.ofMinutes(1);
     private static final int PAGE_MESSAGES = 250;
     private static final String QUERY_ID = "archive";
 
-    // Character data cannot match these patterns, because it is escaped.
+    // These patterns match only real tags, because angle brackets in a message's text are escaped.
     private static final Pattern RESULT = Pattern.compile("^<result xmlns='urn:xmpp:mam:2'[^>]*>");
     private static final Pattern FORWARDED = Pattern.compile("<message[^>]*>");
     private static final Pattern LAST = Pattern.compile("<last [^>]*>([^<]+)</last>");
@@ -152,7 +155,7 @@ public final class ArchiveReader implements SampleClient.Listener, AutoCloseable
 
     @Override
     public void disconnected(SampleClient person, InetSocketAddress address, String reason) {
-        // The client resumes its session, and then receives the rest of the page.
+        // Nothing to do: the client resumes its session and then receives the rest of the archive page.
     }
 
     @Override

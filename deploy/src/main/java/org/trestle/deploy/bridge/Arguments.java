@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The command line of the failover demo and the histories, as {@code --name value} pairs.
+ * The command-line options of the failover demo and the fault tests, as {@code --name value} pairs.
  *
  * @param values the values by option name, without the dashes
  */

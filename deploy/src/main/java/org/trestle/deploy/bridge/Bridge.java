@@ -90,8 +90,8 @@ final class Bridge {
     }
 
     /**
-     * Selects the node for a connection's next attempt: the first one after its previous target that no other
-     * connection uses.
+     * Selects the node to which {@code line} connects next. The search starts after the node that it tried last, and
+     * skips nodes that the bridge's other connections use.
      */
     InetSocketAddress next(BridgeConnection line) {
         lock.lock();
@@ -141,8 +141,9 @@ final class Bridge {
     }
 
     /**
-     * Waits, up to a timeout, until the connections that are older than {@code line} have no unread input. When the
-     * active connection changes, the last stanzas on the previous one must be handled first to preserve the order.
+     * Waits, up to a timeout, until the bridge has handled all input on the connections that are older than
+     * {@code line}. This preserves the order of stanzas when the server switches delivery from an older connection to
+     * {@code line}.
      */
     void awaitOlder(BridgeConnection line) {
         long end = System.nanoTime() + DRAIN_TIMEOUT_NANOS;

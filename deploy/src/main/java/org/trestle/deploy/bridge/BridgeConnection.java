@@ -198,7 +198,7 @@ final class BridgeConnection {
         bridge.handle(name, stanza).forEach(bridge::sendStanza);
     }
 
-    /** Returns null while disconnected. */
+    /** Returns the established connection, or null while disconnected. */
     ResendQueue.@Nullable Connection connection() {
         return open;
     }

@@ -27,8 +27,8 @@ public final class BridgeTraffic implements Bridge.Listener, AutoCloseable {
     private @Nullable ScheduledFuture<?> sending;
 
     /**
-     * @param secrets the secrets by component domain, in the order of {@code nodes}; the first bridge prefers the first
-     *     node
+     * @param secrets each bridge's secret by component domain. The order assigns the preferred nodes: the first bridge
+     *     prefers the first of {@code nodes}, the second bridge the second, and so on.
      */
     public BridgeTraffic(Map<String, String> secrets, List<InetSocketAddress> nodes, Consumer<String> journal) {
         this(secrets, nodes, 1, journal);

@@ -6,7 +6,7 @@ import org.trestle.deploy.history.HistoryEvent;
 import org.trestle.deploy.history.HistoryEvent.EventType;
 import org.trestle.deploy.history.HistoryFile;
 
-/** Records client events in a history and forwards them to another listener. */
+/** Records client events in the history file of a fault test, and forwards them to another listener. */
 final class HistoryRecorder implements SampleClient.Listener {
     private final HistoryFile history;
     private final List<InetSocketAddress> nodes;

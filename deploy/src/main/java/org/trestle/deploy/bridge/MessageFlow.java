@@ -21,8 +21,9 @@ public final class MessageFlow {
     private final String from;
     private final String to;
     /**
-     * Sequence numbers of the stanzas that were neither delivered nor returned. A stanza can be both, if its node fails
-     * before acknowledging it.
+     * The sequence numbers of the stanzas that have been neither delivered nor returned as an error. A stanza can be
+     * both delivered and returned if a node fails before acknowledging it, so the counters alone cannot show what is
+     * missing.
      */
     private final Set<Long> inFlight = ConcurrentHashMap.newKeySet();
 
@@ -71,7 +72,10 @@ public final class MessageFlow {
         sendToAll(List.of(this), sender);
     }
 
-    /** Sends one stanza that is expected by all of the given flows. */
+    /**
+     * Sends one stanza that has several receivers, such as a room message, and counts it as sent in each receiver's
+     * flow.
+     */
     static void sendToAll(List<MessageFlow> exchanges, Sender sender) {
         long number = 0;
         for (MessageFlow each : exchanges) {
@@ -127,7 +131,10 @@ public final class MessageFlow {
                 .mapToLong(arrivals::get);
     }
 
-    /** Returns the arrival time of the first stanza sent after the mark, or 0 if none has arrived. */
+    /**
+     * Returns the arrival time of the first stanza that was sent after the time given to {@link #mark}, or 0 if none
+     * has arrived.
+     */
     long firstAfterMark() {
         return firstAfterMark;
     }

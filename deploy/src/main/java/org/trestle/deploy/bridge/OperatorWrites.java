@@ -26,8 +26,8 @@ public final class OperatorWrites {
     private static final String PREFIX = "probe" + ProcessHandle.current().pid() + "x";
     private static final Pattern NAME = Pattern.compile("(?m)" + PREFIX + "([0-9]{1,9})$");
     /**
-     * The number of writes between two reads. Reads happen only while a history is recorded, and use a different node
-     * than the preceding write.
+     * The number of writes between two reads of the list of call bridges. Each read uses a different node than the
+     * preceding write. There are no reads unless a history file is being recorded.
      */
     private static final int WRITES_PER_READ = 5;
 
@@ -95,7 +95,8 @@ public final class OperatorWrites {
     private void read(Path directory) {
         try {
             NodeConsole.Answer list = NodeConsole.execute(directory, "callbridge", "list");
-            // Older releases word the warning about stale data differently.
+            // Ignore a list that carries the warning about stale data. There are two texts, because older releases word
+            // the warning differently.
             if (list.success()
                     && !list.text().contains("showing its last known state")
                     && !list.text().contains("this is what it knew last")) {
@@ -107,7 +108,7 @@ public final class OperatorWrites {
                 note(directory, EventType.READS, Ranges.of(numbers).toString());
             }
         } catch (IOException dead) {
-            // The next read uses another node.
+            // Skip this read, because the node is down. The next read uses another node.
         }
     }
 
@@ -134,13 +135,16 @@ public final class OperatorWrites {
                         .filter(name -> !known.contains(name))
                         .count();
             } catch (IOException dead) {
-                // A killed node is checked once it has restarted.
+                // Skip a node that is down. It is checked once it has restarted.
             }
         }
         return lost;
     }
 
-    /** Returns the number of running nodes whose state differs at the same log index, or -1 if their indexes differ. */
+    /**
+     * Compares the state fingerprints of the running nodes. Returns 0 if all are equal, otherwise the number of
+     * distinct fingerprints minus one. Returns -1 if the nodes are at different log indexes and cannot be compared.
+     */
     public int differences() {
         List<String> fingerprints = new ArrayList<>();
         for (Path directory : directories) {
@@ -148,7 +152,7 @@ public final class OperatorWrites {
                 fingerprints.add(
                         NodeConsole.execute(directory, "cluster", "fingerprint").text());
             } catch (IOException dead) {
-                // A killed node is checked once it has restarted.
+                // Skip a node that is down. It is checked once it has restarted.
             }
         }
         boolean sameIndex = fingerprints.stream()

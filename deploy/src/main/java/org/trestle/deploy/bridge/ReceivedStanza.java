@@ -27,7 +27,7 @@ record ReceivedStanza(
         String body,
         String content) {
 
-    /** Character data cannot match this pattern, because it is escaped. */
+    /** Matches a {@code stanza-id} element. It cannot match a message's text, in which angle brackets are escaped. */
     private static final Pattern STANZA_ID = Pattern.compile("<stanza-id xmlns='urn:xmpp:sid:0'[^>]* id='([^']*)'");
 
     @Nullable
@@ -66,7 +66,8 @@ record ReceivedStanza(
                         first = attributes(in);
                     }
                     inBody = in.getLocalName().equals("body");
-                    // Omit the stream's namespace, because the receiver's stream uses a different one.
+                    // Do not declare the namespace of the incoming stream on an element. The content may be forwarded
+                    // on a stream that has a different default namespace.
                     content.append('<').append(in.getLocalName());
                     content.append(own.equals(stream) ? "" : " xmlns='" + escape(own) + "'");
                     attributes(in)

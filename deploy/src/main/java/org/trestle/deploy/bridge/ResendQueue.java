@@ -15,7 +15,10 @@ final class ResendQueue {
     private static final String ID = "sequence-";
     private static final int MAX_UNACKNOWLEDGED = 10_000;
 
-    /** One established connection. It is never equal to a later one. */
+    /**
+     * One established connection to a node. Each reconnection creates a new object, which is not equal to the previous
+     * one.
+     */
     interface Connection {
         boolean write(String text);
     }

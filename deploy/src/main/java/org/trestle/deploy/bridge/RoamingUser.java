@@ -12,8 +12,9 @@ import java.util.concurrent.TimeUnit;
 import org.trestle.deploy.history.HistoryFile;
 
 /**
- * A user who logs in on one node after another, each time with a new client for the same full JID while the previous
- * client is still connected. All clients ping the server continuously, so the history shows which of them own the JID.
+ * A test user who repeatedly logs in with the same full JID, each time on another node and while the previous client is
+ * still connected. All of the user's clients ping the server continuously, so the recorded answers show which client
+ * owns the JID at any time.
  */
 public final class RoamingUser implements AutoCloseable {
     private static final long PING_INTERVAL_MILLIS = 50;
@@ -71,7 +72,7 @@ public final class RoamingUser implements AutoCloseable {
         timer.shutdown();
     }
 
-    /** Ignores all events, because the history already records them. */
+    /** Ignores all client events. They are already written to the history file by another listener. */
     private static final class IgnoringListener implements SampleClient.Listener {
         @Override
         public void connected(SampleClient person, InetSocketAddress node, boolean resumed) {}

@@ -9,7 +9,10 @@ import org.trestle.deploy.history.HistoryEvent;
 import org.trestle.deploy.history.HistoryEvent.EventType;
 import org.trestle.deploy.history.HistoryFile;
 
-/** A user who stays connected, and joins and leaves a room on request. Everything that it receives goes into the history. */
+/**
+ * A test user who stays connected, and joins and leaves a room on request. Everything that the user receives is
+ * recorded in the history file.
+ */
 public final class RoomVisitor implements SampleClient.Listener, AutoCloseable {
     private static final long PING_MILLIS = 100;
 
@@ -57,12 +60,18 @@ public final class RoomVisitor implements SampleClient.Listener, AutoCloseable {
         history.write(person.name(), HistoryEvent.NO_NODE, what, room.substring(0, room.indexOf('@')));
     }
 
-    /** Whether it has received a live message since it last joined. */
+    /**
+     * Returns whether the user has received a live room message, rather than one from the room history, since last
+     * joining the room.
+     */
     public boolean isReading() {
         return reading;
     }
 
-    /** Whether it is connected and has an acknowledgement for a stanza that it sent after {@code nanos}. */
+    /**
+     * Returns whether the user is connected and the server has acknowledged a stanza that the user sent after
+     * {@code nanos}.
+     */
     public boolean isAcknowledgedSince(long nanos) {
         return person.isAcknowledgedSince(nanos);
     }

@@ -302,8 +302,7 @@ final class SampleClient {
         }
         ReceivedStanza answer = next(in);
         while (!answer.name().equals("enabled")) {
-            stanza(answer); // Another user is already sending. Stanzas that precede the answer are not counted for
-            // stream management.
+            stanza(answer); // Skip stanzas from other users that arrive before <enabled/>. Stream management does not count them.
             answer = next(in);
         }
         session = answer.attribute("id");
@@ -339,7 +338,8 @@ final class SampleClient {
                 }
             }
             case "error" -> {
-                // After a conflict another client owns the JID. Reconnecting would replace that client's session.
+                // A conflict error means that another client has bound this full JID. Do not reconnect, because that
+                // would replace the other client's session.
                 closed |= received.content().startsWith("<conflict ");
                 throw new IOException(received.content().replaceAll("^<([a-z-]+).*", "$1"));
             }
@@ -369,7 +369,10 @@ final class SampleClient {
         }
     }
 
-    /** The caller must hold {@link #writing}. */
+    /**
+     * Removes the stanzas that the server has acknowledged from the queue. The caller must hold the lock
+     * {@link #writing}.
+     */
     private void acknowledged(int count) {
         for (; acknowledged < count && !unacknowledged.isEmpty(); acknowledged++) {
             PendingStanza taken = unacknowledged.remove();
@@ -390,7 +393,10 @@ final class SampleClient {
                 id));
     }
 
-    /** Pings the server, so that a long silence on the connection indicates a failed node. */
+    /**
+     * Pings the server if the client is connected. With regular pings, a long silence on the connection means that the
+     * node has failed.
+     */
     void ping() {
         if (node != null) {
             send("<iq type='get' id='" + PING + System.nanoTime() + "' to='" + domain()
@@ -438,7 +444,7 @@ final class SampleClient {
                 write(connection, asks ? stanza + "<r xmlns='" + MANAGEMENT + "'/>" : stanza);
             }
         } catch (IOException lost) {
-            // The stanza is resent on the next connection.
+            // The connection is lost. The stanza stays queued and is resent on the next connection.
         } finally {
             writing.unlock();
         }

@@ -144,8 +144,8 @@ public final class UserTraffic implements SampleClient.Listener, AutoCloseable {
     }
 
     /**
-     * Makes each user change its presence in the room every {@code millis}. Messages that follow a presence must wait
-     * until that presence is committed.
+     * Makes each user change its presence in the room every {@code millis}. This tests ordering: the server must delay
+     * a user's next messages until the presence change is committed.
      */
     public void changePresence(long millis) {
         timer.scheduleAtFixedRate(
@@ -155,12 +155,17 @@ public final class UserTraffic implements SampleClient.Listener, AutoCloseable {
                 TimeUnit.MILLISECONDS);
     }
 
-    /** Whether every user is connected and has an acknowledgement for a stanza that it sent after {@code nanos}. */
+    /**
+     * Returns whether every user is connected and has received the server's acknowledgement of a stanza sent after
+     * {@code nanos}.
+     */
     public boolean isAcknowledgedSince(long nanos) {
         return people.values().stream().allMatch(person -> person.isAcknowledgedSince(nanos));
     }
 
-    /** Whether the last message of each sender has reached each of its receivers, or was returned. */
+    /**
+     * Returns whether the last message of each sender has reached each of its receivers or was returned as an error.
+     */
     public boolean isDelivered() {
         return inFlight.isEmpty();
     }

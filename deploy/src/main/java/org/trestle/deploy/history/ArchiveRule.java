@@ -10,9 +10,14 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Checks the archives that were read at the end of a history. Every acknowledged message that was not returned is in
- * the archives of its sender and its recipient, or in that of its room, exactly once. All nodes list the same messages
- * with the same IDs in the same order, and clients have received them with those IDs and in that order.
+ * Checks the message archives (XEP-0313) that were read at the end of a fault test.
+ *
+ * <p>A direct message must appear exactly once in the archives of both its sender and its recipient, and a room message
+ * exactly once in the room's archive. This applies to every message that the server acknowledged and did not return as
+ * an error.
+ *
+ * <p>All nodes must list the same messages, with the same IDs and in the same order. Clients must have received the
+ * messages with those IDs and in that order.
  */
 final class ArchiveRule extends HistoryRule {
     /** An archive as one node lists it. */
@@ -107,7 +112,10 @@ final class ArchiveRule extends HistoryRule {
         return byMessage;
     }
 
-    /** Messages from storage or from a room's history may repeat or come late, so only their IDs are checked. */
+    /**
+     * Checks that the messages delivered to {@code owner} have the same IDs and order as in the archive. The order is
+     * not checked for offline messages or room history, which may arrive late or repeatedly.
+     */
     private void checkDeliveries(String owner, Map<MessageKey, HistoryEvent> byMessage) {
         Map<String, HistoryEvent> previous = new HashMap<>();
         for (HistoryEvent delivery : deliveries) {

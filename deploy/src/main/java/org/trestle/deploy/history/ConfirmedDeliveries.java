@@ -7,9 +7,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the deliveries for which the server has certainly received the client's acknowledgement. That is certain when
- * the client has acknowledged the delivery in the same session, and the server has acknowledged a message that the
- * client sent afterwards.
+ * Tracks the deliveries for which the server has certainly received the client's XEP-0198 acknowledgement. The proof
+ * has two steps. First, the client acknowledges the delivery in the session in which it arrived. Then the server
+ * acknowledges a message that the client sent later on the same stream.
  */
 final class ConfirmedDeliveries {
 
@@ -22,8 +22,8 @@ final class ConfirmedDeliveries {
 
     private final Map<String, ClientAck> pendingAcks = new HashMap<>();
     /**
-     * For each client, maps the history line at which each session began to the line of the last acknowledgement that
-     * the server is known to have received.
+     * Maps each client to its sessions. The inner key is the history line at which a session began. The inner value is
+     * the line of that session's last client acknowledgement that the server certainly received.
      */
     private final Map<String, NavigableMap<Long, Long>> known = new HashMap<>();
 

@@ -8,9 +8,10 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Detects the exception to the delivery guarantee: a second node fails before the cluster has fully recovered from the
- * first failure. A session on one failed node may then have lost its replica too, and the other failed node may have
- * held messages for that session. The exception does not apply to sessions on the surviving node.
+ * Detects double failures, in which a second node fails before the cluster has fully recovered from the first failure.
+ * They are the one exception to the delivery guarantee. A session on one failed node may have lost its replica too, and
+ * the other failed node may have held messages for that session. The guarantee still applies to sessions on the
+ * surviving node.
  */
 final class DoubleFailures {
     /** The part of the history between two events that report a fully healthy cluster ({@code whole}). */
@@ -19,7 +20,7 @@ final class DoubleFailures {
         private long lastLine = Long.MAX_VALUE;
         private final Set<String> failed = new HashSet<>();
 
-        /** The nodes on which each client's session has been. */
+        /** For each client, the nodes that hosted its session during this period. */
         private final Map<String, Set<String>> visited = new HashMap<>();
 
         private Period(long firstLine) {
@@ -68,8 +69,8 @@ final class DoubleFailures {
     }
 
     /**
-     * Returns whether {@code event} occurred during a double failure that includes a node of the client's session. Call
-     * it only after all events have been read.
+     * Returns whether {@code event} occurred during a double failure in which one of the failed nodes hosted the
+     * client's session. Call it only after all events have been read.
      */
     boolean affects(HistoryEvent event, String client) {
         return period(event).visited.getOrDefault(client, Set.of()).stream().anyMatch(node -> involves(event, node));

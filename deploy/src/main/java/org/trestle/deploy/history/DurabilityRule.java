@@ -7,9 +7,9 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Once a write was acknowledged, or any node has returned its value in a read, every later read on any node must return
- * that value. A single operator writes and reads sequentially. After a rollback to a backup, only the values that had
- * been acknowledged or read when the backup began are still required.
+ * Checks that writes are durable. Once a value was acknowledged or returned by a read, every later read on any node
+ * must include it. A single operator writes and reads sequentially. After a rollback to a backup, reads need to include
+ * only the values that were acknowledged or read before the backup began.
  */
 final class DurabilityRule extends HistoryRule {
     private final NavigableMap<Long, HistoryEvent> known = new TreeMap<>();
@@ -19,8 +19,8 @@ final class DurabilityRule extends HistoryRule {
     private long lastAttempt;
 
     /**
-     * The highest value that a rollback may have discarded. Acknowledging or reading a value up to this number does not
-     * add it to {@link #known}, the values that every read must return.
+     * The highest value that a rollback to a backup may have discarded; the values are consecutive numbers. A value up
+     * to this one is no longer added to {@link #known}, the set of values that every read must include.
      */
     private long uncertainThrough;
 

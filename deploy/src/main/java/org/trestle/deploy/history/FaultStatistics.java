@@ -79,7 +79,10 @@ final class FaultStatistics {
         return sentDuring.getOrDefault(MessageKey.of(event), beforeFaults);
     }
 
-    /** Returns whether the event belongs to a client that does not share its JID. */
+    /**
+     * Returns whether the event's actor is the only client with its JID. Clients that share a JID have a dot in their
+     * names.
+     */
     private static boolean hasOwnJid(HistoryEvent event) {
         return event.type() != EventType.BEGINS && event.actor().indexOf('.') < 0;
     }

@@ -6,9 +6,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A node without a quorum does not answer a request, or deliver a message, that was sent after its lease expired. The
- * lease, in milliseconds, is the second argument of the event that begins the fault. The rule compares the times of
- * sending, so a late delivery is not a violation.
+ * Checks that an isolated node stops serving clients when its lease expires. The node must not answer a request or
+ * deliver a message that was sent after the expiry. Only the send time counts, so the late delivery of an earlier
+ * message is no violation. The lease duration, in milliseconds, is the second argument of the event that begins the
+ * fault.
  */
 final class FencingRule extends HistoryRule {
     private record Late(HistoryEvent cut, long sentMicros, HistoryEvent answer) {}
@@ -54,7 +55,8 @@ final class FencingRule extends HistoryRule {
     @Override
     void end() {
         for (Late each : late) {
-            // If the host was paused, the node may have read its last heartbeat late, which extends its lease.
+            // Allow for pauses of the test host. After a pause, the node may read its last heartbeat late, which
+            // extends its lease.
             if (stalls.isAfter(each.sentMicros, limit(each.cut))) {
                 reportViolation(
                         each.answer.node() + " served " + each.answer.actor() + " a stanza that was sent "

@@ -25,7 +25,10 @@ final class AllocationMemoryWorkload implements Workload<TurnBenchmarkServer> {
         return "kB of process growth";
     }
 
-    /** Requires a new server. Memory left over from an earlier workload would be reused and hide the growth. */
+    /**
+     * Returns true. A server that has run an earlier workload would reuse its free memory, which would hide the growth
+     * that this workload measures.
+     */
     @Override
     public boolean needsFreshServer() {
         return true;

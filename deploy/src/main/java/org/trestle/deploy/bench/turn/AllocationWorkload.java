@@ -56,7 +56,7 @@ final class AllocationWorkload implements Workload<TurnBenchmarkServer> {
         return new Sample(cpu / (double) count, String.format(Locale.ROOT, "%.0f/s", count / (nanos / 1e9)));
     }
 
-    /** The cost of creating the allocations, excluding their deletion. */
+    /** The CPU time and the elapsed time for creating one batch of allocations, excluding their deletion. */
     private record Opened(long cpuMicros, long nanos) {}
 
     private static Opened open(TurnBenchmarkServer server) throws IOException {

@@ -53,8 +53,8 @@ final class CoturnServer implements TurnBenchmarkServer {
     }
 
     /**
-     * Returns the program's origin. The name already includes the version, because several coturn versions can be
-     * measured.
+     * Returns the Debian package version, or the path of the executable if it is not Debian's. The coturn version is
+     * omitted, because {@code name()} already includes it.
      */
     @Override
     public String version() {
@@ -109,7 +109,8 @@ final class CoturnServer implements TurnBenchmarkServer {
                 directory.resolve("pid").toString(),
                 "--userdb",
                 directory.resolve("db").toString()));
-        // Newer versions disable DTLS and the CLI by default, and the newest ones exit when given these options.
+        // Pass these options only if the program's help text lists them. Newer coturn versions disable DTLS and the CLI
+        // by default, and the newest ones exit when given these options.
         for (String option : List.of("--no-dtls", "--no-cli")) {
             if (Pattern.compile("(?m)^\\s*" + option + "\\s").matcher(help).find()) {
                 arguments.add(option);
@@ -128,7 +129,10 @@ final class CoturnServer implements TurnBenchmarkServer {
         return process.ids();
     }
 
-    /** Uses a debugger to make the C library report its heap usage. */
+    /**
+     * Returns coturn's heap usage. It attaches gdb to call {@code malloc_stats}, and reads the result from coturn's
+     * log.
+     */
     @Override
     public OptionalLong bytesInUse() throws IOException {
         String pid = Long.toString(process.ids().get(0));

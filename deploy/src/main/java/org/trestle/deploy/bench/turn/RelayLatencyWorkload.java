@@ -59,8 +59,9 @@ final class RelayLatencyWorkload implements Workload<TurnBenchmarkServer> {
             if (withRelay.count() == 0 || withoutRelay.count() == 0) {
                 throw new IOException("no packets arrived");
             }
-            // Subtract the median latency without a relay, not its 99th percentile, so that delays caused by the host
-            // are attributed to the relay and the result is conservative.
+            // The added latency is the 99th percentile with the relay minus the median without it. Subtracting the
+            // median rather than the 99th percentile is conservative, because it charges the host's own delays to the
+            // relay.
             double added = Math.max(0, withRelay.micros(0.99) - withoutRelay.micros(0.5));
             String note = String.format(
                     Locale.ROOT,

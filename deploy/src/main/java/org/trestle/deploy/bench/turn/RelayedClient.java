@@ -162,7 +162,8 @@ final class RelayedClient {
         }
         StunMessage stun = new StunMessage();
         if (!stun.read(message)) {
-            // This is a late packet of an earlier workload, whose peer used the port that this socket has now.
+            // The packet is not STUN. It is late media for an earlier workload, in which a peer used this socket's
+            // port.
             load.stray();
         } else if (stun.transactionLow() == transaction) {
             answered(stun);
@@ -193,7 +194,8 @@ final class RelayedClient {
         byte[] error = stun.value(AttributeType.ERROR_CODE);
         int code = error == null || error.length < 4 ? 0 : error[2] * 100 + error[3];
         if (code == MISMATCH) {
-            // An allocation of an earlier run used the same address. Some servers retain it for a second or more.
+            // Error 437: the server still has an allocation for this client address from an earlier run. Some servers
+            // retain it for a second or more, so wait and then try another address.
             load.executor().schedule(this::tryAnotherAddress, 1_200, TimeUnit.MILLISECONDS);
             return;
         }

@@ -16,7 +16,7 @@ public final class TurnBench {
     private static final String NAME = "turn";
     private static final String TITLE = "TURN benchmark: CPU, latency and memory";
 
-    // The names of the measurement conditions that the page reports.
+    // The keys under which the results record the measurement conditions: host, Java version and duration.
     private static final String MACHINE = "machine";
     private static final String JAVA = "java";
     private static final String SECONDS = "seconds";

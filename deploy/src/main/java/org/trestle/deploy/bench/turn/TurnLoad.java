@@ -20,8 +20,8 @@ import org.trestle.turn.net.DatagramBatcher;
 import org.trestle.turn.net.NetCounters;
 
 /**
- * A closed-loop load generator with all clients and peers on one event loop. The window limits the packets in flight,
- * and each arrival releases the next packet, so any loss is caused by the server.
+ * A closed-loop TURN load generator with all clients and peers on one event loop. It limits the number of packets in
+ * flight, and sends the next packet only when one arrives. Any packet loss is therefore caused by the server.
  */
 final class TurnLoad implements AutoCloseable {
     private static final int TIMEOUT_SECONDS = 20;
@@ -57,7 +57,10 @@ final class TurnLoad implements AutoCloseable {
      */
     record Shape(int window, int burst, int size, boolean toPeer, boolean toClient) {}
 
-    /** @param runs whether the kernel coalesces a client's packets, as network cards do for bursts */
+    /**
+     * @param runs whether the kernel coalesces consecutive datagrams of one client (UDP segmentation), as network cards
+     *     do for bursts
+     */
     TurnLoad(boolean runs) {
         this.runs = runs;
         this.group = new MultiThreadIoEventLoopGroup(1, EpollIoHandler.newFactory());
@@ -261,8 +264,8 @@ final class TurnLoad implements AutoCloseable {
             stopPacer();
             shape = new Shape(0, 1, 24, true, true);
         });
-        // Delete in batches. A request dropped from the server's full buffer would leave its allocation and address in
-        // use.
+        // Delete the allocations in batches, so that the server's receive buffer does not overflow. If the server
+        // dropped a request, that allocation and its address would stay in use.
         for (int from = 0; from < clients.size(); from += MAX_CONCURRENT_REQUESTS) {
             List<RelayedClient> some = clients.subList(from, Math.min(clients.size(), from + MAX_CONCURRENT_REQUESTS));
             on(() -> some.forEach(RelayedClient::end));

@@ -26,8 +26,8 @@ enum ClientTransport {
     }
 
     /**
-     * Returns the address to which receiving clients connect. Except for WebSocket, it is on a second node if the
-     * server has one.
+     * Returns the address to which the clients that receive messages connect. In a cluster, TCP receivers use a
+     * different node than the senders; WebSocket receivers use the same node.
      */
     InetSocketAddress toOther(XmppBenchmarkServer server) {
         return this == WEB_SOCKET ? server.webSockets() : server.otherClients();

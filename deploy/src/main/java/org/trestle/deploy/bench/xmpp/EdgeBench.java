@@ -18,14 +18,20 @@ import org.trestle.deploy.bench.ResourceUsage;
 import org.trestle.deploy.bench.ServerProcess;
 import org.trestle.deploy.bench.server.TrestleXmppServer;
 
-/** Compares the CPU time per message of an edge with that of HAProxy, and measures the edge's memory per idle connection. */
+/**
+ * Compares the CPU time per message of an edge (Trestle's DMZ proxy) with that of HAProxy, and measures the edge's
+ * memory per idle connection.
+ */
 public final class EdgeBench {
     private static final double MAX_CPU_RATIO = 1.5;
     private static final double MAX_KIB_PER_CONNECTION = 16;
     private static final int ROUND_SECONDS = 2;
     private static final int SETTLE_SECONDS = 3;
 
-    /** The numbers of messages in flight per pair. With one, each message needs its own read and write. */
+    /**
+     * The numbers of in-flight messages per pair of clients with which the benchmark runs. With only one in flight,
+     * each message needs its own read and write.
+     */
     private static final List<Integer> WINDOWS = List.of(1, 10);
 
     private static final String USAGE = """
@@ -68,7 +74,10 @@ public final class EdgeBench {
     /** The rate and the CPU time per message of one round. */
     record Round(double messagesPerSecond, double proxyMicros, double nodeMicros) {}
 
-    /** The rounds of the three paths for one number of messages in flight. */
+    /**
+     * The results for one number of in-flight messages. Each list has the rounds of one path to the node: direct,
+     * through HAProxy, or through the edge proxy.
+     */
     record Comparison(int window, List<Round> direct, List<Round> haproxy, List<Round> edge) {
         double ratio() {
             return median(edge, Round::proxyMicros) / median(haproxy, Round::proxyMicros);
@@ -156,7 +165,10 @@ public final class EdgeBench {
         }
     }
 
-    /** The paths take turns within each round, so that a change in the host's speed affects all of them. */
+    /**
+     * Measures the three paths to the node: direct, through HAProxy and through the edge proxy. Each round measures all
+     * three, so that a change in the host's speed affects them equally.
+     */
     private static Comparison compare(
             TrestleXmppServer node, ForwardingProxy haproxy, ForwardingProxy edge, int window, Options options)
             throws IOException {

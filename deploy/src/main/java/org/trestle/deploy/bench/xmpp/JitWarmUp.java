@@ -5,8 +5,8 @@ import java.util.List;
 import org.trestle.deploy.bench.ResourceUsage;
 
 /**
- * Waits for JIT compilation, which is a one-time cost rather than a cost per message. Three nodes on two busy cores
- * need a minute.
+ * Delays a measurement until the server has finished JIT compilation, which is a one-time cost rather than a cost per
+ * message. That takes about a minute for three nodes on two busy cores.
  */
 final class JitWarmUp {
     private static final int POLL_SECONDS = 4;

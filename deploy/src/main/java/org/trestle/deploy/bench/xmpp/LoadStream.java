@@ -97,7 +97,10 @@ final class LoadStream extends ChannelInboundHandlerAdapter {
         framed = true;
     }
 
-    /** Starts reporting the number of messages that end in each received buffer. */
+    /**
+     * Starts counting received messages. For each received buffer, {@code counter} gets the number of closing message
+     * tags in it.
+     */
     void count(IntConsumer counter) throws IOException {
         count(MESSAGE_END, counter);
     }

@@ -153,8 +153,8 @@ final class LoginAttempt extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Records the outcome unless one is already recorded. Closes the connection unless the login completed, in which
-     * case the server closes it.
+     * Records the outcome of this login attempt; later calls do nothing. After an unsuccessful login it closes the
+     * connection. After a successful one, the server closes it.
      */
     void finish(Outcome result) {
         if (outcome != null) {

@@ -59,7 +59,10 @@ final class LoginLoad implements AutoCloseable {
         final List<Long> refusalNanos = new ArrayList<>();
         long arrivals;
 
-        /** Logins that were completed before the phase ended; {@link #outcomes} also has those that finished afterwards. */
+        /**
+         * The number of logins that completed before the measurement phase ended. Unlike {@link #outcomes}, it excludes
+         * logins that completed later.
+         */
         long completedInTime;
 
         String firstFailure = "";

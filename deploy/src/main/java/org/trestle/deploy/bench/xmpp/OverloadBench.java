@@ -11,7 +11,10 @@ import org.trestle.deploy.bench.ResourceUsage;
 import org.trestle.deploy.bench.server.TrestleXmppServer;
 import org.trestle.deploy.bench.xmpp.LoginAttempt.Outcome;
 
-/** Measures the peak login rate of one node of three, then offers it a multiple of that rate. */
+/**
+ * Measures the peak login rate of one node in a three-node cluster, and then overloads that node with a multiple of
+ * that rate.
+ */
 public final class OverloadBench {
     /** The fraction of the peak login rate that the node must still complete under overload. */
     private static final double TARGET = 0.7;
@@ -74,8 +77,8 @@ public final class OverloadBench {
      */
     record Result(Phase before, Phase overload, Phase after, List<String> fencings, long disconnected) {
         /**
-         * Returns the higher of the peak rates measured before and after the overload. Goodput is relative to the peak,
-         * so a peak that was measured too low would inflate it.
+         * Returns the higher of the peak login rates measured before and after the overload. Goodput is reported as a
+         * fraction of the peak, so using the higher rate keeps the result conservative.
          */
         double peak() {
             return Math.max(before.completedPerSecond(), after.completedPerSecond());
@@ -125,7 +128,8 @@ public final class OverloadBench {
             List<String> earlier = cluster.logLines();
             Duration third = options.warmUp.dividedBy(3);
             double cold = load.closedLoop(CONCURRENCY, third).completedInTime / (third.toMillis() / 1e3);
-            // The warm-up includes refusals, so that the JIT compiler has compiled that code too.
+            // Overload the node during the warm-up too, so that the JIT compiler also compiles the code that refuses
+            // logins.
             load.openLoop(options.factor * cold, third);
             load.closedLoop(CONCURRENCY, third);
 

@@ -83,7 +83,7 @@ final class RoomMessageWorkload implements Workload<XmppBenchmarkServer> {
             ThroughputWorkload.on(load, flow::open);
             for (int minutes = 0; minutes < WARM_MINUTES; minutes++) {
                 ThroughputWorkload.after(load, 60);
-                // A client that is silent for minutes would be disconnected.
+                // Send a whitespace keepalive, because the server disconnects a client that is silent for minutes.
                 room.occupants().forEach(each -> each.write(" "));
             }
             JitWarmUp.await(load, server.processes());

@@ -193,7 +193,8 @@ final class ThroughputWorkload implements Workload<XmppBenchmarkServer> {
         }
         int[] next = {0};
         component.count(messages -> {
-            // The receiver does not parse the sender of a message, so arrivals are assigned to the flows in turn.
+            // Credit the arrivals to the flows round-robin, because the receiver only counts messages and does not
+            // parse their senders.
             for (int i = 0; i < messages; i++) {
                 flows.get(next[0]++ % flows.size()).arrived(1);
             }

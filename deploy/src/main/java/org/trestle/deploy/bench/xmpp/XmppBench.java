@@ -22,7 +22,7 @@ public final class XmppBench {
 
     private static final String TITLE = "XMPP benchmark: server CPU and memory";
 
-    // The names of the measurement conditions that the page reports.
+    // The keys under which the results record the measurement conditions, such as the duration.
     private static final String SECONDS = "seconds";
     private static final String CORES = "cores";
     private static final String WARM_UP = "warm-up";
@@ -104,7 +104,8 @@ public final class XmppBench {
 
     /** Writes the page, the chart and the raw results. */
     static void write(Path directory, String name, Results results) throws IOException {
-        // The warm-up rule is stored with the results, so a redrawn page reports the rule that applied to them.
+        // Take the description of the warm-up from the stored results, so that a page regenerated from old results
+        // describes how they were measured.
         String warmUp = results.noted(WARM_UP) ? " " + results.fact(WARM_UP) : "";
         String preface = PREFACE.formatted(
                 Results.describeRounds(results.rounds(), true), results.fact(SECONDS), results.fact(CORES), warmUp);

@@ -102,7 +102,8 @@ final class XmppLoad implements AutoCloseable {
     }
 
     /**
-     * Connects a component and waits until it is reachable. Retries while the server still has the previous connection.
+     * Connects a component and waits until the server routes stanzas to it. Retries if the server refuses, which it
+     * does while the component's previous connection is still open.
      */
     LoadStream component(XmppBenchmarkServer server, InetSocketAddress address, int number) throws IOException {
         long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(COMPONENT_SECONDS);
@@ -138,8 +139,8 @@ final class XmppLoad implements AutoCloseable {
     }
 
     /**
-     * Sends messages to the component itself until one arrives, because a server may accept a component before it
-     * routes to it.
+     * Makes the component send messages to its own JID until one arrives. A server may accept a component's connection
+     * before it starts to route stanzas to it.
      */
     private void reached(LoadStream component, String jid, long until) throws IOException {
         for (int i = 0; System.nanoTime() < until; i++) {
