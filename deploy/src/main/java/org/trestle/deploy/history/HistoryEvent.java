@@ -4,7 +4,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * One line of a history, such as {@code 12.345678 alice node1 sends bob s17}.
+ * One line of a history, which is the event log of a fault test. An example is {@code 12.345678 alice node1 sends bob
+ * s17}.
  *
  * @param line the line number, starting at 1
  * @param micros the time since the start of the history, by a monotonic clock
@@ -47,16 +48,23 @@ public record HistoryEvent(long line, long micros, String actor, String node, Ev
         SEES_LEAVE,
         /** The server has answered a ping. Argument: the time at which the ping was sent. */
         ANSWERED,
-        /** A node lists the next message in the actor's archive. Arguments: sender, recipient, message number, archive ID. */
+        /**
+         * An archive query returned a message from the actor's archive (XEP-0313). These events are in archive order.
+         * Arguments: sender, recipient, message number, archive ID.
+         */
         ARCHIVED,
-        /** A node has listed the actor's whole archive. */
+        /** An archive query has reached the end of the actor's archive. */
         ARCHIVE_ENDS,
-        /** The operator adds a value. Argument: its number. */
+        /**
+         * The simulated operator starts to write a numbered test value to the cluster's replicated state. Argument: the
+         * number.
+         */
         WRITES,
         /** A write was acknowledged. Argument: the number of the value. */
         WROTE,
         /**
-         * The operator reads a node that reports being up to date. Argument: the numbers of all its values, as ranges.
+         * The simulated operator has read the test values from a node that reports being up to date. Argument: the
+         * numbers of all values that the node returned, as ranges.
          */
         READS,
         /** The operator starts to take a backup. */
@@ -65,15 +73,15 @@ public record HistoryEvent(long line, long micros, String actor, String node, Ev
         ROLLS_BACK,
         /** The rollback is complete. */
         ROLLED_BACK,
-        /** The node's process was killed, or the leader has declared the node lost although it did not stop gracefully. */
+        /** A node has failed: its process was killed, or the leader declared it lost without a graceful shutdown. */
         FAILS,
         /** A fault or maintenance operation begins on the node. Argument: its name. */
         BEGINS,
         /** A fault or maintenance operation ends. Argument: its name. */
         ENDS,
         /**
-         * The node reports that its lease expired without contact to a quorum. Argument: the lease duration in
-         * milliseconds.
+         * The node has fenced itself, because its lease expired while it could not reach a quorum. Argument: the lease
+         * duration in milliseconds.
          */
         FENCES,
         /** All nodes accept connections and see each other. */
@@ -100,7 +108,10 @@ public record HistoryEvent(long line, long micros, String actor, String node, Ev
         return arguments.get(index);
     }
 
-    /** The time of the request that this event answers, for {@code binds}, {@code resumes} and {@code answered}. */
+    /**
+     * Returns the time at which the client sent the request that this event answers. Only {@code binds},
+     * {@code resumes} and {@code answered} events have this time.
+     */
     long requestMicros() {
         return arguments.isEmpty() ? micros : Long.parseLong(argument(0));
     }

@@ -34,7 +34,10 @@ public final class HistoryFile implements AutoCloseable {
         watch.scheduleWithFixedDelay(this::watch, WATCH_MILLIS, WATCH_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    /** Records pauses of this process. Events during a pause get late timestamps, which the checker must allow for. */
+    /**
+     * Writes an event if this process was paused since the previous call. Other events get late timestamps during a
+     * pause, so the rules that check the history must know about it.
+     */
     private void watch() {
         long now = System.nanoTime();
         long pausedMicros = (now - watched) / 1000;

@@ -54,7 +54,7 @@ abstract class HistoryRule {
         return violations;
     }
 
-    /** Returns whether the event is a client's receipt of output from a node. */
+    /** Returns whether an event of this type means that a client received something from a node. */
     static boolean isAnswer(EventType type) {
         return switch (type) {
             case BINDS, RESUMES, ACKED, GETS, GETS_LATE, RETURNED, HEARS, READS_UP, ANSWERED -> true;

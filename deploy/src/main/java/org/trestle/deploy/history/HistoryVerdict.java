@@ -59,7 +59,7 @@ public final class HistoryVerdict {
         return this;
     }
 
-    /** Whether no rule was broken. */
+    /** Returns whether the history violates no rule. */
     public boolean holds() {
         return rules.stream().allMatch(rule -> rule.count() == 0);
     }
@@ -68,7 +68,10 @@ public final class HistoryVerdict {
         return rules;
     }
 
-    /** How often each documented exception to the rules has occurred, as a table in Markdown. */
+    /**
+     * Returns a Markdown table that counts the tolerated cases: documented exceptions to the rules, such as messages
+     * lost when two nodes fail.
+     */
     public String exceptionTable() {
         return String.format(Locale.ROOT, """
                 | exception | occurred |

@@ -5,9 +5,9 @@ import java.util.Map;
 import org.trestle.deploy.history.HistoryEvent.EventType;
 
 /**
- * No client receives a message twice. There is one exception, which is counted: a client that loses its session and
- * logs in again may receive unacknowledged messages again, because the server cannot know that they were delivered
- * (XEP-0198).
+ * Checks that no client receives a message twice. One kind of duplicate is counted instead of reported. A client that
+ * loses its session and logs in again may receive messages that it had not acknowledged, because the server cannot know
+ * that they were delivered (XEP-0198).
  */
 final class NoDuplicatesRule extends HistoryRule {
     private final Map<MessageDelivery, HistoryEvent> arrived = new HashMap<>();
@@ -27,7 +27,7 @@ final class NoDuplicatesRule extends HistoryRule {
         switch (event.type()) {
             case BINDS -> sessions.put(event.actor(), event);
             case GETS, GETS_LATE, HEARS -> arrive(event);
-            default -> {} // The room history may repeat messages that the client has already received.
+            default -> {} // Room history is not checked, because it may repeat earlier messages.
         }
     }
 
@@ -52,7 +52,10 @@ final class NoDuplicatesRule extends HistoryRule {
                 && !confirmed.has(first);
     }
 
-    /** Returns the number of duplicates covered by the exception. */
+    /**
+     * Returns the number of tolerated duplicates: unacknowledged messages that a client received again after it had
+     * lost its session.
+     */
     int exempted() {
         return exempted;
     }

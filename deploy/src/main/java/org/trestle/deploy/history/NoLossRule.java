@@ -6,8 +6,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * A message that the server has acknowledged is delivered or returned with an error. The only exception is a direct message to a session
- * that was affected by {@linkplain DoubleFailures a double failure}.
+ * Checks that every message that the server has acknowledged is delivered or returned with an error. The only exception
+ * is a direct message to a session that was affected by {@linkplain DoubleFailures the failure of two nodes}.
  */
 final class NoLossRule extends HistoryRule {
     private final DoubleFailures failures;
@@ -47,7 +47,10 @@ final class NoLossRule extends HistoryRule {
         });
     }
 
-    /** The number of messages that were lost in a double failure. */
+    /**
+     * Returns the number of tolerated losses: direct messages that were lost because two nodes failed in quick
+     * succession.
+     */
     int exempted() {
         return exempted;
     }

@@ -7,20 +7,24 @@ import java.util.Set;
 import org.trestle.deploy.history.HistoryEvent.EventType;
 
 /**
- * Every recipient receives one sender's messages in the order in which they were sent. A message sent before the
- * recipient's session began may arrive later with a delay stamp, because it was in flight to the previous session.
+ * Checks that every recipient receives one sender's messages in the order in which they were sent. The exception is a
+ * message that was sent before the recipient's current session began. It may have been in flight to the previous
+ * session, so it may arrive out of order if it has a delay stamp.
  */
 final class OrderingRule extends HistoryRule {
 
     /** A sender, the user or room that it addresses, and one recipient. */
     private record Route(String from, String to, String reader) {}
 
-    /** @param origin the event in which the message was sent */
+    /** @param origin the event that records the sending of the message */
     private record Arrival(HistoryEvent origin, HistoryEvent event) {}
 
     private final Map<MessageKey, HistoryEvent> sent = new HashMap<>();
     private final Set<MessageDelivery> arrived = new HashSet<>();
-    /** For each route, the most recently sent message that has arrived. */
+    /**
+     * For each combination of sender, addressee and recipient, the message with the latest send time among those that
+     * have arrived.
+     */
     private final Map<Route, Arrival> newest = new HashMap<>();
     /** For each client, the event that began its current session. */
     private final Map<String, HistoryEvent> sessions = new HashMap<>();
@@ -41,7 +45,7 @@ final class OrderingRule extends HistoryRule {
 
     private void arrive(HistoryEvent event) {
         if (!arrived.add(MessageDelivery.of(event))) {
-            return; // {@link NoDuplicatesRule} reports duplicates.
+            return; // Ignore a duplicate here; NoDuplicatesRule reports it.
         }
         MessageKey message = MessageKey.of(event);
         HistoryEvent origin = sent.get(message);

@@ -18,8 +18,8 @@ final class RecorderPauses {
     }
 
     /**
-     * Returns whether an event recorded at {@code at} must have occurred after {@code limit}. Call it only after all
-     * events have been read.
+     * Returns whether an event with the timestamp {@code at} certainly occurred after the time {@code limit}, even if
+     * it was recorded late because the recording process was paused. Call it only after all events have been read.
      */
     boolean isAfter(long at, long limit) {
         long pausedMicros = 0;

@@ -11,8 +11,8 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 
 /**
- * All occupants of a room receive the same messages, in the same order and without gaps. The order of reference is that
- * of the room's archive, which is read at the end of a history, so the events are checked only then.
+ * Checks that all occupants of a room receive the same messages, in the same order and without gaps. The room's archive
+ * defines the correct order. The archive is read at the end of the test, so all checks are deferred until then.
  */
 final class RoomConsistencyRule extends HistoryRule {
 
@@ -26,8 +26,8 @@ final class RoomConsistencyRule extends HistoryRule {
         private HistoryEvent last;
 
         /**
-         * The position of the last room message that any occupant had received when this client asked to leave, or 0
-         * while the client is in the room.
+         * The position of the last room message that this client must receive, or 0 while the client is in the room.
+         * When the client asks to leave, this is set to the newest message that any occupant has received.
          */
         private long owedThrough;
 
@@ -47,14 +47,20 @@ final class RoomConsistencyRule extends HistoryRule {
 
     private final List<HistoryEvent> events = new ArrayList<>();
 
-    /** The position of each stanza ID in the first listing that contains it. */
+    /**
+     * Maps each stanza ID to its position in the archive order, which is the history line on which an archive query
+     * first returned it.
+     */
     private final Map<String, Long> archivePositions = new HashMap<>();
 
     RoomConsistencyRule() {
         super("all occupants receive the same room messages, in one order and without gaps");
     }
 
-    /** Returns 0 if the position is unknown. In a room without an archive, a stanza ID is a log index. */
+    /**
+     * Returns the position of a room message in the room's order, or 0 if it is unknown. The position comes from the
+     * archive. If the room has no archive, the stanza ID is a Raft log index and serves as the position.
+     */
     private long position(HistoryEvent event) {
         String id = event.argument(3);
         if (LOG_INDEX.matcher(id).matches()) {
@@ -84,7 +90,8 @@ final class RoomConsistencyRule extends HistoryRule {
                 });
             }
             case LEAVES -> {
-                // The client must still receive every message that any occupant has received by now.
+                // The leaving client must still receive every room message that any occupant has received up to this
+                // point.
                 Presence presence = present.get(new OccupantKey(event.actor(), event.argument(0)));
                 if (presence != null) {
                     presence.owedThrough = lastPosition(event.argument(0));
@@ -123,7 +130,7 @@ final class RoomConsistencyRule extends HistoryRule {
         OccupantKey occupant = new OccupantKey(event.actor(), room);
         Presence presence = present.computeIfAbsent(occupant, first -> new Presence(event));
         if (presence.positions.contains(position(event))) {
-            return; // {@link NoDuplicatesRule} reports duplicates.
+            return; // Ignore a duplicate here; NoDuplicatesRule reports it.
         }
         if (presence.last.line() != event.line() && position(presence.last) > position(event)) {
             reportViolation(event.actor() + " received a room message after a later one", presence.last, event);

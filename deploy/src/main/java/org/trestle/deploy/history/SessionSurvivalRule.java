@@ -6,11 +6,12 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * A resumable session survives every fault and all maintenance, and rooms do not see its user leave. The only exception is a session
- * whose node was one of {@linkplain DoubleFailures two that failed}. Clients that share a JID replace each other and are ignored.
+ * Checks that a resumable session survives every fault and maintenance operation, and that rooms do not report its user
+ * as having left. The only exception is a session on a node that failed in a {@linkplain DoubleFailures double
+ * failure}. Clients that share a JID are not checked, because they replace each other's sessions.
  */
 final class SessionSurvivalRule extends HistoryRule {
-    /** A new login, with the line at which the previous session was last bound or resumed. */
+    /** A lost session: the event in which it was last bound or resumed, and the new login that replaced it. */
     private record Loss(HistoryEvent lastSeen, HistoryEvent login) {}
 
     private final DoubleFailures failures;
@@ -70,7 +71,9 @@ final class SessionSurvivalRule extends HistoryRule {
         }
     }
 
-    /** The number of sessions that ended in a double failure. */
+    /**
+     * Returns the number of tolerated session losses: sessions that ended because two nodes failed in quick succession.
+     */
     int exempted() {
         return exempted;
     }

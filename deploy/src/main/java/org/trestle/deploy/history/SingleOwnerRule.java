@@ -7,13 +7,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Two sessions never own one full JID at the same time. Clients that share a JID are called {@code NAME.1},
+ * Checks that two sessions never own one full JID at the same time. Clients that share a JID are called {@code NAME.1},
  * {@code NAME.2} and so on.
  *
  * <p>The rule relies only on causal order, so delays cannot cause a false violation. A session has certainly begun once
- * its client receives the bind result, and it was certainly alive when its client sent a request that was later
- * answered. However, a replaced session may still answer requests that are already in its socket. An answer therefore
- * counts only if the client sends another request after receiving it, and that request is answered too.
+ * its client receives the bind result. An answered request shows that the session was alive when the request was sent,
+ * with one exception: a replaced session may still answer requests that are already in its socket. The rule therefore
+ * accepts an answer as proof only if the client then sends a second request, and that request is answered too.
  */
 final class SingleOwnerRule extends HistoryRule {
     private static final int MAX_SESSIONS_PER_JID = 8;

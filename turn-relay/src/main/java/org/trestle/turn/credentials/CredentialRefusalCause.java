@@ -9,7 +9,7 @@ public enum CredentialRefusalCause {
     /** The credentials expired so recently that clock skew may be the cause. */
     CLOCK_OFF("clock-off"),
 
-    /** The credentials were derived from a retired shared key. */
+    /** The credentials were derived from a shared key that has been retired and is no longer accepted. */
     OLD_KEY("old-key"),
 
     /** The credentials were issued before their user was revoked. */

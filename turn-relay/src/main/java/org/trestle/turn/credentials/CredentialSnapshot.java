@@ -21,12 +21,15 @@ import org.jspecify.annotations.Nullable;
 public record CredentialSnapshot(
         Map<String, StaticUser> users, List<SharedKey> keys, Map<String, Revocation> revoked, boolean timeLimited) {
 
-    /** Credentials that expired less than this long ago may have just been issued by a host whose clock is behind. */
+    /**
+     * The largest clock difference that is considered plausible. If credentials expired less than this long ago, the
+     * refusal suggests that the issuer's clock may be behind.
+     */
     public static final Duration MAX_CLOCK_SKEW = Duration.ofMinutes(5);
 
     /**
-     * The maximum number of keys kept, including retired keys. Each key costs one HMAC per request with a time-limited
-     * username.
+     * The maximum number of shared keys, including retired keys. The limit bounds CPU time, because checking a
+     * time-limited username costs one HMAC per key.
      */
     public static final int MAX_KEYS = 8;
 
@@ -127,15 +130,15 @@ public record CredentialSnapshot(
     }
 
     /**
-     * Returns the reason to refuse {@code name} even though its password was derived from {@code key}, or null if it is
-     * valid.
+     * Checks a time-limited username whose password matches {@code key}. Returns the reason to refuse it anyway, such
+     * as expiry, revocation or a retired key, or null if it is valid.
      */
     private @Nullable CredentialRefusal refusal(TimeLimitedUsername name, SharedKey key, Instant now) {
         if (!key.valid()) {
             return retiredKeyRefusal(key);
         }
-        // Report a revocation even if the credentials have also expired, because only a revocation ends calls in
-        // progress.
+        // If the credentials are both expired and revoked, report the revocation. A revocation ends calls in progress,
+        // whereas expiry does not.
         boolean expired = now.isAfter(name.expiry());
         Revocation last = revoked.get(name.name());
         if (last == null || !last.refuses(name.generation(), key.epoch())) {

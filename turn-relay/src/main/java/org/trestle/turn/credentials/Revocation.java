@@ -1,14 +1,15 @@
 package org.trestle.turn.credentials;
 
 /**
- * The revocation of a user's time-limited credentials. Any holder of a shared key can compute a username with any
- * expiry, so the expiry does not show whether credentials were issued before or after the revocation. The generation in
- * the username, or the use of a newer key, does.
+ * The revocation of a user's time-limited credentials. It must distinguish credentials issued before the revocation
+ * from those issued after it. The expiry cannot do that, because any holder of a shared key can choose any expiry.
+ * Credentials count as newer if the username contains this revocation's generation number, or if the password was
+ * derived from a newer key.
  *
- * @param generation the generation of the usernames issued for this user after the revocation; unique among all
- *     revocations
- * @param upToEpoch the newest key epoch at the time of the revocation; usernames of earlier generations are refused if
- *     their password was derived from this key or an older one
+ * @param generation the number included in the usernames that are issued for this user after the revocation; unique
+ *     among all revocations
+ * @param upToEpoch the epoch (sequence number) of the newest shared key at the time of the revocation; usernames of
+ *     earlier generations are refused if their password was derived from this key or an older one
  */
 public record Revocation(long generation, int upToEpoch) {
     public Revocation {
@@ -18,8 +19,10 @@ public record Revocation(long generation, int upToEpoch) {
     }
 
     /**
-     * Returns whether this revocation applies to a username of {@code otherGeneration} that was issued with the key of
-     * {@code epoch}.
+     * Returns whether this revocation invalidates the given credentials.
+     *
+     * @param otherGeneration the generation number in their username
+     * @param epoch the sequence number of the shared key from which their password was derived
      */
     boolean refuses(long otherGeneration, int epoch) {
         return otherGeneration < generation && epoch <= upToEpoch;

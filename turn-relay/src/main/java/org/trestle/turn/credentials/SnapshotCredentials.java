@@ -15,8 +15,9 @@ import org.trestle.turn.stun.LongTermKey;
 import org.trestle.turn.stun.PasswordAlgorithm;
 
 /**
- * Looks up credentials for a relay in the current {@link CredentialSnapshot}. For quotas, a time-limited username counts as
- * the name after its colon, so that new credentials do not give a user a new quota. Thread-safe.
+ * Looks up credentials for a relay in the current {@link CredentialSnapshot}. For a time-limited username
+ * ({@code expiry:name}), quotas are charged to {@code name}, so that a user does not get a new quota with each set of
+ * credentials. Thread-safe.
  */
 public final class SnapshotCredentials implements RelayCredentials {
     private final Supplier<CredentialSnapshot> snapshot;
@@ -70,7 +71,7 @@ public final class SnapshotCredentials implements RelayCredentials {
     }
 
     @Override
-    @SuppressWarnings("ReferenceEquality") // snapshots are immutable, so identity is a cheap test for a change
+    @SuppressWarnings("ReferenceEquality") // a changed snapshot is always a new object
     public LookupResult byHash(byte[] userHash) {
         CredentialSnapshot now = snapshot.get();
         UserHashIndex known = hashes;

@@ -9,10 +9,13 @@ import javax.crypto.spec.SecretKeySpec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The username of time-limited credentials, {@code expiry:name}, as in the REST API of other TURN servers: the expiry
- * in seconds since 1970 and the user for whom the credentials were issued. The password is the Base64-encoded HMAC-SHA1
- * of the username. After a user has been revoked, the form is {@code expiry;generation:name}. Other usernames never
- * have a semicolon before the colon, so everything after the colon belongs to the name.
+ * The username of time-limited credentials, as in the REST API of other TURN servers. Its form is {@code expiry:name},
+ * where the expiry is in seconds since 1970 and the name identifies the user. The password is the Base64-encoded
+ * HMAC-SHA1 of the username.
+ *
+ * <p>After a user's credentials have been revoked, new usernames have the form {@code expiry;generation:name}, where
+ * the generation number identifies the revocation. The generation precedes the colon, so everything after the colon
+ * always belongs to the name.
  *
  * @param generation 0 if the username contains no generation
  */

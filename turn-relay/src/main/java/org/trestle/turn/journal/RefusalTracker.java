@@ -27,8 +27,8 @@ public final class RefusalTracker<C> {
     public static final int MAX_LINES_PER_SECOND = 5;
 
     /**
-     * The number of users per address and cause that get their own entry. All further users at that address share one
-     * entry.
+     * The maximum number of users whose refusals are tracked separately for one address and cause. Refusals of further
+     * users at that address are counted together.
      */
     public static final int MAX_USERS_PER_ADDRESS = 8;
 
@@ -48,7 +48,10 @@ public final class RefusalTracker<C> {
 
     private record Source<C>(C cause, String address) {}
 
-    /** @param user empty if no user was given, and for users that have no entry of their own */
+    /**
+     * @param user the user's name; empty for the shared entry that counts refusals without a username and those of
+     *     users beyond the per-address limit
+     */
     private record Key<C>(Source<C> source, String user) {}
 
     private static final class Entry {
@@ -98,8 +101,8 @@ public final class RefusalTracker<C> {
     }
 
     /**
-     * Counts a refusal for which no details are known. It is included in the number of suppressed refusals that the
-     * next log line reports.
+     * Counts a refusal without recording its cause, address or user. The next log line includes it in the number of
+     * suppressed refusals.
      */
     public void countUnlogged() {
         synchronized (lock) {

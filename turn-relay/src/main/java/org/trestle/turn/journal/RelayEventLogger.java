@@ -29,9 +29,9 @@ public final class RelayEventLogger implements RelayEventListener {
     private volatile RelayEventListener observer = RelayEventListener.NONE;
 
     /**
-     * The usage of a key on this node.
+     * The usage of one credential key on this node.
      *
-     * @param allocations the number of allocations created with the key since the node started
+     * @param allocations the number of allocations that were authenticated with the key since the node started
      * @param last the time of the latest such allocation
      */
     public record KeyUse(long allocations, Instant last) {}
@@ -43,7 +43,10 @@ public final class RelayEventLogger implements RelayEventListener {
                 clock, refusal -> label(refusal) + " code=" + refusal.code().number(), "turn refusals");
     }
 
-    /** Passes new allocations, peer traffic and all refusals, including the normal ones, to another listener too. */
+    /**
+     * Registers an additional listener. It is notified of new allocations, peer traffic and all refusals, including
+     * routine ones such as the initial 401 challenge.
+     */
     public void observe(RelayEventListener listener) {
         observer = listener;
     }
@@ -99,7 +102,10 @@ public final class RelayEventLogger implements RelayEventListener {
         return refusals.refusals();
     }
 
-    /** Returns the usage of each key by its label. */
+    /**
+     * Returns how each credential key has been used to create allocations. The map key is the key's label, such as
+     * {@code epoch 7}.
+     */
     public Map<String, KeyUse> keys() {
         synchronized (lock) {
             return new TreeMap<>(keys);

@@ -28,7 +28,7 @@ final class AcceptFailureHandler extends ChannelInboundHandlerAdapter {
     }
 
     @Override
-    @SuppressWarnings("deprecation") // this method is the handler for inbound errors
+    @SuppressWarnings("deprecation") // netty still reports inbound errors through this method
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
         if (!(cause instanceof IOException)) {
             context.fireExceptionCaught(cause);

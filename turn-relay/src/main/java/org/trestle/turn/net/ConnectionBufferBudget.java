@@ -17,17 +17,18 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the unread output and incomplete input of the TCP and TLS connections of one event loop. When the limit is
- * exceeded, it closes connections: those without an allocation first, and within each group the largest first. Confined
- * to the loop, except {@link #used}.
+ * Limits the memory that the TCP and TLS connections of one event loop use for queued output and incomplete input
+ * messages. When the limit is exceeded, it closes connections. Connections without a TURN allocation are closed first,
+ * and within each group those with the largest buffers. Only {@link #used} may be called from other threads.
  */
 final class ConnectionBufferBudget {
     /** A connection that buffers at most this many bytes is not tracked. */
     private static final int FREE_BYTES = 4096;
 
     /**
-     * A relayed TCP connection (RFC 6062) stops reading when its output reaches the write limit, and can exceed that
-     * limit by one read.
+     * The number of bytes by which a connection's queued output may exceed the write buffer limit. A relayed TCP
+     * connection (RFC 6062) applies backpressure only once the limit is reached, so the data of one more read can still
+     * be queued.
      */
     private static final int MAX_OVERSHOOT_BYTES = 256 * 1024;
 
@@ -47,7 +48,7 @@ final class ConnectionBufferBudget {
         return used.get();
     }
 
-    /** Starts to measure a connection of this loop. */
+    /** Starts counting the buffers of a connection against the limit. The connection must belong to this event loop. */
     void watch(Channel channel) {
         Tracker tracker = new Tracker(channel);
         channel.pipeline().addFirst(tracker);
@@ -81,7 +82,10 @@ final class ConnectionBufferBudget {
         }
     }
 
-    /** Measures one connection. It is the first handler of the pipeline, so it also sees what TLS writes on its own. */
+    /**
+     * Measures the buffered bytes of one connection. It is the first handler of the pipeline, so it also counts output
+     * that the TLS handler generates itself.
+     */
     final class Tracker extends ChannelDuplexHandler {
         private final Channel channel;
         private @Nullable DecoderBuffer records;
@@ -105,7 +109,10 @@ final class ConnectionBufferBudget {
             client = stream;
         }
 
-        /** Measures the connection to a peer in the same budget. */
+        /**
+         * Also counts the buffers of a peer's TCP connection (RFC 6062) against this event loop's limit, if that
+         * connection runs on this loop.
+         */
         void watchPeer(Channel peer) {
             if (peer.eventLoop().inEventLoop()) {
                 ConnectionBufferBudget.this.watch(peer);
@@ -139,8 +146,8 @@ final class ConnectionBufferBudget {
         }
 
         /**
-         * Copies an oversized buffer if it has to be queued, because the channel counts only readable bytes and not
-         * capacity.
+         * While output is backing up, copies a mostly empty buffer into one of the exact size before queuing it. The
+         * channel counts only readable bytes, so the unused capacity would escape the memory limit.
          */
         @Override
         public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
@@ -193,8 +200,8 @@ final class ConnectionBufferBudget {
         }
 
         /**
-         * Closes the connection in a later task. It closes from the head of the pipeline, because the TLS handler would
-         * wait for the peer to read.
+         * Closes the connection in a later event loop task. The close starts at the head of the pipeline and so
+         * bypasses the TLS handler, which would wait for the other side to read its pending output.
          */
         private void close() {
             ChannelHandlerContext ctx = context;

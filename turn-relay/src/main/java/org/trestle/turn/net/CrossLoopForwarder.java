@@ -13,15 +13,16 @@ import org.trestle.turn.relay.SiblingRelays;
 import org.trestle.turn.relay.Transport;
 
 /**
- * Forwards messages to the relay of another event loop. On that loop, a proxy represents the client's {@link ClientLeg}
- * (its connection to the relay) and sends through the original. Later messages from the client are also forwarded for
- * as long as the proxy has an allocation.
+ * Forwards a client's messages to the {@code Relay} instance of another event loop. On the target loop, a proxy object
+ * stands in for the client's connection ({@link ClientLeg}) and sends replies through that connection. As long as the
+ * proxy has an allocation, all later messages from the client are forwarded too.
  */
 final class CrossLoopForwarder implements SiblingRelays {
 
     /**
-     * The proxies that have an allocation, by the client's five-tuple. A datagram that was forwarded before the
-     * client's own loop learned of the allocation arrives with a different proxy object, and finds the right one here.
+     * The client proxies that have an allocation, by the client's five-tuple. Until the client's own event loop learns
+     * of the allocation, it creates a new proxy for each datagram that it forwards. The target loop uses this map to
+     * find the proxy that has the allocation.
      */
     private final Map<FiveTuple, ProxyLeg> retainedProxies = new ConcurrentHashMap<>();
 
@@ -68,7 +69,10 @@ final class CrossLoopForwarder implements SiblingRelays {
             this.legs = legs;
         }
 
-        /** Forwards a message from the client. The message must have its own buffer. */
+        /**
+         * Passes a message from the client to the target event loop, or drops it if that loop's queue is full. The
+         * message must not point into shared receive memory, because another thread reads it later.
+         */
         void forward(ByteBuf message) {
             if (!targetLoop.tryReserveForwardSlot()) {
                 message.release();
@@ -81,8 +85,9 @@ final class CrossLoopForwarder implements SiblingRelays {
         }
 
         /**
-         * Returns the proxy that has the client's allocation, if an earlier message created one. A retransmitted
-         * request can arrive before the client's own event loop has learned where to forward its messages.
+         * Returns the proxy object that already has this client's allocation, or this proxy if there is none. A client
+         * can have two proxies: its own event loop creates a second one if a retransmitted request arrives before that
+         * loop has learned of the allocation.
          */
         private ProxyLeg current() {
             ProxyLeg known = legs.get(fiveTuple());

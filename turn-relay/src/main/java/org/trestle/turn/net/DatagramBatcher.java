@@ -23,8 +23,8 @@ public final class DatagramBatcher {
     private static final int MAX_SEGMENTS = 64;
 
     /**
-     * The maximum number of retries of a send. A send can fail without sending anything because the kernel reports the
-     * ICMP error of an earlier datagram.
+     * The maximum number of retries of a failed send. Retrying is necessary because the kernel may fail a send only to
+     * report an ICMP error about an earlier datagram.
      */
     private static final int MAX_SEND_RETRIES = 3;
 
@@ -72,7 +72,10 @@ public final class DatagramBatcher {
         return memory;
     }
 
-    /** Returns the receive headers. Message {@code i} receives into slot {@code i}. */
+    /**
+     * Returns the message headers for batched receive calls. Header {@code i} points to slot {@code i} of the packet
+     * memory.
+     */
     DatagramHeaders in() {
         return in;
     }
@@ -246,8 +249,8 @@ public final class DatagramBatcher {
         int entry = firstEntry[message];
         socket.runs().refused(error, outbox.length[entry]);
         for (int i = 0; i < entries[message]; i++) {
-            // The remaining messages of the batch still use the iovec table, so each datagram is sent with a separate
-            // header.
+            // Send each datagram with a separate message header and iovec. The batch's iovec table must not be
+            // overwritten, because its remaining messages still use it.
             single(socket, entry);
             entry = outbox.next[entry];
         }

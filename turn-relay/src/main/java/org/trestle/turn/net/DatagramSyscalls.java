@@ -23,7 +23,7 @@ final class DatagramSyscalls {
 
     private static final @Nullable Natives NATIVES = Natives.find();
 
-    // These are separate constants so that the JIT compiler can inline the calls.
+    // Each method handle is a static final field of its own, so that the JIT compiler can inline the calls.
     private static final MethodHandle RECVMMSG = NATIVES == null ? unsupported() : NATIVES.recvmmsg();
     private static final MethodHandle RECVMSG = NATIVES == null ? unsupported() : NATIVES.recvmsg();
     private static final MethodHandle SENDMMSG = NATIVES == null ? unsupported() : NATIVES.sendmmsg();

@@ -20,15 +20,18 @@ public final class DecoderBuffer implements ByteToMessageDecoder.Cumulator {
 
     private int bytes;
 
-    /** @param reading whether a read is in progress, at the end of which {@link #bytes} is called */
+    /**
+     * @param reading tells whether the channel is in the middle of a read. If so, the caller must call {@link #bytes}
+     *     when that read ends.
+     */
     public DecoderBuffer(ByteToMessageDecoder decoder, BooleanSupplier reading) {
         this.decoder = decoder;
         this.reading = reading;
     }
 
     /**
-     * Always copies the input into one buffer, because a composite of tiny segments would occupy far more than its
-     * capacity.
+     * Appends the input to the decoder's buffer by copying. A composite buffer would avoid the copy, but with many tiny
+     * segments it would use far more memory than its capacity shows.
      */
     @Override
     public ByteBuf cumulate(ByteBufAllocator allocator, ByteBuf cumulation, ByteBuf in) {

@@ -31,8 +31,8 @@ final class DtlsEngine {
     private boolean established;
 
     /**
-     * An output buffer that all engines of one event loop share, because it is large and most engines live for only one
-     * message.
+     * An output buffer that all DTLS engines of one event loop share. A buffer per engine would be wasteful, because it
+     * is large and most engines handle only one message.
      */
     static final class ScratchBuffer {
         private ByteBuffer bytes = ByteBuffer.allocate(MAX_DATAGRAM_BYTES + MARGIN);
@@ -45,7 +45,7 @@ final class DtlsEngine {
         }
     }
 
-    /** @param scratch the buffer of the only event loop that uses this engine */
+    /** @param scratch the shared output buffer of the event loop on which this engine runs */
     DtlsEngine(SSLContext context, ScratchBuffer scratch) {
         this.scratch = scratch;
         engine = context.createSSLEngine();

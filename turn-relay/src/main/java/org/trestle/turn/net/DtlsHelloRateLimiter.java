@@ -12,7 +12,10 @@ final class DtlsHelloRateLimiter {
     private static final int SHARES = 4;
     private static final long SECOND = 1_000_000_000L;
 
-    /** The maximum burst, expressed as time at the configured rate. It bounds how long handshakes can delay media. */
+    /**
+     * The maximum burst size, expressed as a duration: a burst may contain as many ClientHello messages as the
+     * configured rate allows in this time. It bounds how long handshakes can delay media.
+     */
     private static final long BURST = SECOND / 10;
 
     private final long nanosPerHello;

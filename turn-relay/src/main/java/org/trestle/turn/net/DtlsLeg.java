@@ -46,8 +46,8 @@ final class DtlsLeg extends ClientLeg implements CrossLoopForwarder.ForwardableL
     void received(ByteBuf view) {
         int from = view.readerIndex();
         int length = view.readableBytes();
-        // The plaintext gets its own buffer, because it is not known here which part of the shared receive memory is
-        // free.
+        // Decrypt into a new buffer rather than the event loop's shared receive memory, because this method does not
+        // know which part of that memory is free.
         ByteBuffer plain = ByteBuffer.allocate(length + 64);
         boolean before = engine.isEstablished();
         try {
@@ -123,7 +123,8 @@ final class DtlsLeg extends ClientLeg implements CrossLoopForwarder.ForwardableL
             try {
                 clients.send(engine.close(), fiveTuple().client());
             } catch (SSLException e) {
-                // The alert cannot be sent, and there is no other way to notify the client.
+                // The DTLS close_notify alert could not be created. Only count the failure, because there is no other
+                // way to notify the client.
                 loop.counters().add(NetCounters.Count.DATAGRAMS_NOT_SENT, 1);
             }
         }

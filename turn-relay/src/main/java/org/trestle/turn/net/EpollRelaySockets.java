@@ -101,7 +101,8 @@ final class EpollRelaySockets implements RelaySockets {
         EpollSocketChannel channel = new EpollSocketChannel(netty(peer.family()));
         channel.config().setReuseAddress(true);
         try {
-            // The relay's listening socket is bound to the same address and port.
+            // Enable SO_REUSEPORT, because the allocation's listening socket is already bound to the same address and
+            // port.
             ((Socket) channel.fd()).setReusePort(true);
         } catch (IOException e) {
             channel.unsafe().closeForcibly();
@@ -148,7 +149,7 @@ final class EpollRelaySockets implements RelaySockets {
      */
     static final class CloseOnErrorHandler extends ChannelInboundHandlerAdapter {
         @Override
-        @SuppressWarnings("deprecation") // this method is the handler for inbound errors
+        @SuppressWarnings("deprecation") // netty still reports inbound errors through this method
         public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
             RelayLoop.failed(ctx.channel(), cause);
         }

@@ -44,7 +44,10 @@ final class IcmpErrorQueue {
             ByteBuffer.allocateDirect(DATA + DATA_BYTES).order(ByteOrder.nativeOrder());
     private final long address = Buffer.memoryAddress(memory);
 
-    /** The C library. It is a separate class so that the outer class also loads where JNA does not. */
+    /**
+     * The JNA binding to the C library. It is a separate class so that {@link IcmpErrorQueue} can still be loaded on
+     * hosts where JNA is unavailable.
+     */
     private static final class Library {
         private Library() {}
 

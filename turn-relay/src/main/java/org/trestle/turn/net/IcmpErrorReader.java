@@ -72,8 +72,8 @@ final class IcmpErrorReader {
             paused = !on;
             seen = 0;
         } catch (IOException e) {
-            // Failure is unexpected, because the kernel accepted this option when the socket was opened. At worst,
-            // clients receive no further ICMP errors.
+            // Treat the error queue as disabled. This failure is unexpected, because the kernel accepted the same
+            // option when the socket was opened. At worst, clients receive no further ICMP errors.
             paused = true;
         }
     }

@@ -28,7 +28,7 @@ final class LegMap<L> {
     }
 
     @Nullable
-    @SuppressWarnings("unchecked") // only put() writes the array
+    @SuppressWarnings("unchecked") // the cast is safe because put() stores only values of type L
     L get(long wantedHigh, long wantedLow, int wantedPort) {
         return (L) legs[slot(wantedHigh, wantedLow, wantedPort)];
     }
@@ -54,7 +54,8 @@ final class LegMap<L> {
             return;
         }
         size--;
-        // Shift back the following entries that a probe could no longer reach across the gap.
+        // Linear probing stops at an empty slot, so the removal could make later entries unreachable. Move each such
+        // entry back into the empty slot.
         for (int at = hole + 1 & mask; legs[at] != null; at = at + 1 & mask) {
             int preferredSlot = preferredSlot(high[at], low[at], port[at]);
             if ((at - preferredSlot & mask) >= (at - hole & mask)) {
@@ -68,7 +69,7 @@ final class LegMap<L> {
         legs[hole] = null;
     }
 
-    @SuppressWarnings("unchecked") // only put() writes the array
+    @SuppressWarnings("unchecked") // the cast is safe because put() stores only values of type L
     void forEach(Consumer<L> reader) {
         for (Object leg : legs.clone()) {
             if (leg != null) {
@@ -93,7 +94,7 @@ final class LegMap<L> {
         return (int) (mixed >>> 32) & legs.length - 1;
     }
 
-    @SuppressWarnings("unchecked") // only put() writes the array
+    @SuppressWarnings("unchecked") // the cast is safe because put() stores only values of type L
     private void grow() {
         long[] oldHigh = high;
         long[] oldLow = low;

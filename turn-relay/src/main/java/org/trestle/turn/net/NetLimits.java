@@ -48,7 +48,10 @@ public record NetLimits(
                 bufferBytes);
     }
 
-    /** Returns a copy with new values for the two limits that depend on the available memory. */
+    /**
+     * Returns a copy with new values for {@code maxUnauthenticated} and {@code bufferBytes}, the two limits that depend
+     * on the available memory.
+     */
     public NetLimits withMemory(int unauthenticated, long buffers) {
         return new NetLimits(
                 maxConnections,

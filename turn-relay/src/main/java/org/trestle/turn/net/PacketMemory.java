@@ -23,7 +23,8 @@ final class PacketMemory {
     /** The maximum size of a datagram, a run of coalesced datagrams, or a stream frame. */
     static final int SLOT_BYTES = 65_792;
 
-    // This is not a power of two, because the starts of all slots would then compete for a few CPU cache lines.
+    // The distance between the starts of two slots. It is deliberately not a power of two, which would map the starts
+    // of all slots to the same few CPU cache lines.
     private static final int STRIDE = HEADROOM + SLOT_BYTES + 5 * 64;
 
     private final ByteBuf bytes;
@@ -40,8 +41,9 @@ final class PacketMemory {
     }
 
     /**
-     * Allocates native memory without writing to it. {@link ByteBuffer#allocateDirect}, the fallback, zeroes the memory
-     * and thereby commits every page, which costs 17 MB on a node with two event loops.
+     * Allocates native memory without writing to it, so that unused pages occupy no physical memory. If JNA is
+     * unavailable, it falls back to {@link ByteBuffer#allocateDirect}. That method zeroes every page, which costs 17 MB
+     * on a node with two event loops.
      */
     private static ByteBuffer allocateUntouched(int size) {
         try {
@@ -77,7 +79,9 @@ final class PacketMemory {
         used += slots;
     }
 
-    /** Returns whether the slot that is being filled with stream data has room for {@code size} bytes. */
+    /**
+     * Returns whether {@code size} more bytes of TCP or TLS input fit into the slot that currently receives such input.
+     */
     boolean fits(int size) {
         return streamEnd - streamAt >= size;
     }
