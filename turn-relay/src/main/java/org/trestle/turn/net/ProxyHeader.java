@@ -37,7 +37,10 @@ public record ProxyHeader(
     private static final int TYPE_SSL = 0x20;
     private static final int CLIENT_SSL = 0x01;
 
-    /** The result for data that is not a header, has another version or is too long. */
+    /**
+     * The value that {@link #read} returns if the data is not a PROXY header, has an unsupported version or is too
+     * long.
+     */
     static final ProxyHeader INVALID = new ProxyHeader(-1, null, null, false, false);
 
     public boolean isInvalid() {
@@ -136,7 +139,10 @@ public record ProxyHeader(
         return new ProxyHeader(length, null, null, true, false);
     }
 
-    /** Searches the type-length-value fields that follow the addresses. */
+    /**
+     * Returns whether the proxy reports that the client connected over TLS (PP2_TYPE_SSL). It searches the
+     * type-length-value fields that follow the addresses in the header.
+     */
     private static boolean clientTls(ByteBuf bytes, int from, int end) {
         for (int at = from; at + 3 < end; at += 3 + bytes.getUnsignedShort(at + 1)) {
             if (bytes.getUnsignedByte(at) == TYPE_SSL && bytes.getUnsignedShort(at + 1) > 0) {

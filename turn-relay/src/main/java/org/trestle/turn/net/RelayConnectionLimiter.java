@@ -36,8 +36,8 @@ final class RelayConnectionLimiter {
     }
 
     /**
-     * Counts a connection. Returns null on success. If a limit is reached, does not count the connection and returns
-     * the counter for the refusal.
+     * Admits a new connection and counts it against the limits. Returns null on success. If a limit is reached, the
+     * connection is not admitted, and the result is the statistics counter that names that limit.
      */
     NetCounters.@Nullable Count acquire(TransportAddress client) {
         NetCounters.Count tooMany = null;
@@ -59,8 +59,8 @@ final class RelayConnectionLimiter {
     }
 
     /**
-     * Counts a connection against another address. Returns false, and changes nothing, if that address has reached its
-     * limit.
+     * Transfers one connection from the per-address count of {@code from} to that of {@code to}. Returns false, and
+     * changes nothing, if {@code to} has reached its limit.
      */
     boolean move(TransportAddress from, TransportAddress to) {
         if (!perAddress.tryAcquire(to)) {

@@ -155,7 +155,7 @@ final class RelayLoop {
     }
 
     /**
-     * Closes a listener. Accepted connections remain open. Clients that send datagrams to the listener become
+     * Closes a listening port. Established TCP connections remain open. Closing a UDP port makes its clients
      * unreachable, so their allocations end.
      *
      * @return the number of allocations that ended
@@ -194,7 +194,10 @@ final class RelayLoop {
         serve(channel, TransportAddress.of(remote), TransportAddress.of(local), proxied, false);
     }
 
-    /** Serves a connection from a shared port, which has already determined the client's address. */
+    /**
+     * Serves a connection that was accepted on a port shared with other protocols, such as HTTPS. {@code info} supplies
+     * the client's address.
+     */
     void adopted(Channel channel, RelayServer.AdoptedConnection info) {
         serve(channel, TransportAddress.of(info.client()), TransportAddress.of(info.server()), false, info.encrypted());
     }
@@ -241,7 +244,10 @@ final class RelayLoop {
         }
     }
 
-    /** Counts a DTLS client. Returns null on success, or the counter for the refusal if a limit is reached. */
+    /**
+     * Admits a DTLS client and counts it against the connection limits. Returns null on success. If a limit is reached,
+     * it returns the statistics counter that names that limit.
+     */
     NetCounters.@Nullable Count admitDtls(TransportAddress client) {
         NetCounters.Count refused = connections.acquire(client);
         if (refused == null) {
@@ -278,8 +284,8 @@ final class RelayLoop {
     }
 
     /**
-     * Counts the connection against the client address from a PROXY header. Returns false if that address has too many
-     * connections.
+     * Charges the connection to the client address from its PROXY header instead of the proxy's address, for the
+     * per-address limit. Returns false if the client address has too many connections.
      */
     boolean moved(Channel channel, TransportAddress from, TransportAddress to) {
         if (!connections.move(from, to)) {
@@ -324,8 +330,9 @@ final class RelayLoop {
     }
 
     /**
-     * Runs the periodic task and passes an exception to the thread's handler, through which a node raises an alarm. An
-     * uncaught exception would silently cancel the task, and nothing would expire afterwards.
+     * Runs the periodic task that expires timeouts. An exception is passed to the thread's uncaught exception handler,
+     * which raises an alarm on a cluster node. It must not propagate, because the executor would then silently cancel
+     * the task and nothing would expire again.
      */
     private void tickSafely() {
         try {

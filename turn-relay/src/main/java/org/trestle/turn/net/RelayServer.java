@@ -125,12 +125,12 @@ public final class RelayServer {
             @Nullable TransportAddress advertisedIpv6) {}
 
     /**
-     * Changes the addresses of the running relay. Allocations are kept, except those of clients that send datagrams to
-     * a listener that is closed.
+     * Changes the addresses of the running relay. Allocations are kept, except those of UDP and DTLS clients whose
+     * listening port is closed by the change.
      *
      * @param wanted all addresses to listen on from now on; no port may be 0
-     * @return the number of allocations that ended; fails with an {@link IOException} like {@link #start}, in which
-     *     case the addresses are unchanged
+     * @return a stage with the number of allocations that ended. If a port cannot be bound, the stage fails with an
+     *     {@link IOException} and the addresses are unchanged.
      */
     public CompletionStage<Integer> move(Collection<NetSettings.Listener> wanted, Addresses addresses, String reason) {
         Set<NetSettings.Listener> before = Set.copyOf(listeners);
@@ -233,15 +233,15 @@ public final class RelayServer {
     }
 
     /**
-     * Returns whether a connection begins like TURN, or null if more bytes are needed to decide. This is for a port
-     * shared with HTTPS or XMPP, and applies to the plaintext if TLS is used.
+     * Returns whether the first bytes of a connection look like TURN, or null if more bytes are needed to decide. A
+     * port that is shared with HTTPS or XMPP uses this to detect the protocol. With TLS, pass the decrypted bytes.
      */
     public static @Nullable Boolean beginsLikeTurn(ByteBuf bytes) {
         return TurnProtocolDetector.beginsLikeStun(bytes);
     }
 
     /**
-     * Describes a connection that a shared port passes to the relay.
+     * Describes a connection that was accepted on a port shared with other protocols and is handed to the relay.
      *
      * @param encrypted whether TLS has already been terminated
      * @param client the client's address, taken from the PROXY header if there was one

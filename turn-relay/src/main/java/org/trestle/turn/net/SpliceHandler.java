@@ -67,7 +67,7 @@ final class SpliceHandler extends ChannelInboundHandlerAdapter {
     }
 
     @Override
-    @SuppressWarnings("deprecation") // this method is the handler for inbound errors
+    @SuppressWarnings("deprecation") // netty still reports inbound errors through this method
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         RelayLoop.failed(ctx.channel(), cause);
     }

@@ -37,7 +37,10 @@ final class StreamLeg extends ClientLeg implements CrossLoopForwarder.Forwardabl
         return hasAllocation;
     }
 
-    /** Returns the proxy on another event loop to which this client's messages are forwarded, or null. */
+    /**
+     * Returns the object that represents this client on another event loop and receives its messages, or null if the
+     * messages are not forwarded.
+     */
     CrossLoopForwarder.@Nullable ProxyLeg forwardTo() {
         return forwardTo;
     }

@@ -148,7 +148,7 @@ final class TurnProtocolDetector extends ByteToMessageDecoder {
     }
 
     @Override
-    @SuppressWarnings("deprecation") // this method is the handler for inbound errors
+    @SuppressWarnings("deprecation") // netty still reports inbound errors through this method
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         RelayLoop.failed(ctx.channel(), cause);
     }

@@ -32,7 +32,7 @@ final class TurnStreamDecoder extends ChannelInboundHandlerAdapter {
         return leg;
     }
 
-    /** Returns the size of the incomplete message. */
+    /** Returns the size of the buffer that holds a partially received message, or 0 if there is none. */
     int heldBytes() {
         return remainder == null ? 0 : remainder.capacity();
     }
@@ -53,7 +53,10 @@ final class TurnStreamDecoder extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Appends as many bytes to the previous remainder as fit into one slot, and processes the complete messages. */
+    /**
+     * Copies the buffered partial message, followed by as much of {@code in} as fits, into one slot of the packet
+     * memory. It then processes the complete messages there and buffers the trailing partial one.
+     */
     private void decodeChunk(ChannelHandlerContext ctx, ByteBuf in) {
         int held = remainder == null ? 0 : remainder.readableBytes();
         int size = Math.min(in.readableBytes(), PacketMemory.SLOT_BYTES - held);
@@ -147,7 +150,7 @@ final class TurnStreamDecoder extends ChannelInboundHandlerAdapter {
     }
 
     @Override
-    @SuppressWarnings("deprecation") // this method is the handler for inbound errors
+    @SuppressWarnings("deprecation") // netty still reports inbound errors through this method
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         RelayLoop.failed(ctx.channel(), cause);
     }

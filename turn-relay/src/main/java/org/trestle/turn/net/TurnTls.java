@@ -34,10 +34,11 @@ public final class TurnTls {
     /**
      * The number of DTLS contexts, a power of two. Contexts are created on first use.
      *
-     * <p>A cookie is valid only in the context that issued it, and a secret hash of the client's address selects the
-     * context. An attacker who obtains a cookie can therefore use it for only one in this many spoofed addresses, and
-     * cannot predict which. The number must be so large that trying a cookie from every context costs the attacker more
-     * traffic than the victim then receives: a few kilobytes, retransmitted a few times.
+     * <p>Using many contexts limits the reuse of handshake cookies with spoofed addresses. A cookie is valid only in
+     * the context that issued it, and a secret hash of the client's address selects the context. A cookie therefore
+     * works for only one in this many addresses, and an attacker cannot predict which. To target a victim, the attacker
+     * must try a cookie from every context. That must cost more traffic than the victim then receives, which is a few
+     * kilobytes, retransmitted a few times.
      */
     static final int DTLS_CONTEXTS = 1_024;
 
@@ -88,8 +89,8 @@ public final class TurnTls {
 
     /**
      * Creates only the TLS context, without DTLS, for a port that the relay shares with other protocols; see
-     * {@link RelayServer#adopt}. This method builds the JDK context itself and passes it to netty, because netty's
-     * builder first runs a test with a key of its own, which takes longer than the rest of the setup.
+     * {@link RelayServer#adopt}. It wraps a JDK context instead of using netty's builder. The builder first runs a
+     * self-test with its own key, which takes longer than the rest of the setup.
      */
     public static SslContext streams(KeyManager keys) throws SSLException {
         return new JdkSslContext(

@@ -13,8 +13,8 @@ import org.trestle.turn.relay.Transport;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * One event loop's socket on a client-facing UDP port. It finds the client's {@code ClientLeg} for each datagram and
- * keeps no state for clients without an allocation.
+ * One event loop's socket on a client-facing UDP port. For each datagram, it looks up the object that represents the
+ * sending client ({@code ClientLeg}). It keeps no state for clients without an allocation.
  */
 final class UdpClientListener implements UdpSocket.Receiver {
 

@@ -1,17 +1,25 @@
 package org.trestle.turn.net;
 
 /**
- * Decides for one socket whether the kernel should coalesce consecutive datagrams (UDP_GRO). A run is a sequence of
- * datagrams from one sender. Coalescing makes a run of 16 five times cheaper, but single datagrams a third more
- * expensive, because each run needs its own system call. It is therefore enabled when runs are observed, disabled when
- * the kernel does not coalesce them, and retried with increasing backoff.
+ * Decides for one socket whether the kernel should coalesce received datagrams (UDP_GRO). A run is a sequence of
+ * consecutive datagrams from one sender. With coalescing, each run needs its own system call: a run of 16 becomes five
+ * times cheaper, but single datagrams become a third more expensive.
+ *
+ * <p>This class therefore enables coalescing when it observes runs, and disables it if the kernel then delivers few
+ * datagrams per read. Further attempts use exponential backoff.
  */
 final class UdpGroPolicy {
 
-    /** The average number of datagrams per run at which coalescing is enabled. */
+    /**
+     * Coalescing (UDP_GRO) is enabled when runs of consecutive datagrams from one sender have at least this average
+     * length.
+     */
     private static final int MIN_DATAGRAMS_PER_RUN = 4;
 
-    /** The number of reads that are evaluated together. */
+    /**
+     * The number of socket reads over which statistics are collected before each decision to enable or disable
+     * coalescing.
+     */
     private static final int WINDOW_READS = 32;
 
     private static final long MIN_BACKOFF_DATAGRAMS = 4_096;

@@ -2,13 +2,18 @@ package org.trestle.turn.net;
 
 /**
  * Decides which datagrams of one socket may be sent with segmentation offload (UDP_SEGMENT), which passes a run of
- * equally sized datagrams to the kernel as one message. The kernel rejects a run whose datagrams exceed the route's
- * MTU, although it would fragment and send each of them individually. It also rejects all runs if the device cannot
- * segment them. Both conditions depend on the route, and a socket uses many routes, so a rejected size is retried after
- * a while.
+ * equally sized datagrams to the kernel as one message.
+ *
+ * <p>The kernel rejects a run if its datagrams exceed the route's MTU, even though it would fragment and send them
+ * individually. It also rejects every run if the network device cannot segment. After a rejection, this class stops
+ * using offload for the affected sizes. It tries them again after a while, because both causes depend on the route and
+ * a socket uses many routes.
  */
 final class UdpGsoPolicy {
-    /** The number of sends after which a rejection is forgotten. */
+    /**
+     * The number of sends after which segmentation offload is tried again for datagram sizes that the kernel has
+     * rejected.
+     */
     static final int BACKOFF_SENDS = 4_096;
 
     /** The minimum IPv6 MTU less the headers. A smaller datagram is never rejected because of its size. */

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.turn.stun.TransportAddress;
 
 /** A UDP socket that receives and sends in batches. Must be called only on its event loop. */
-@SuppressWarnings("ReferenceEquality") // identity distinguishes the shared view from other buffers
+@SuppressWarnings("ReferenceEquality") // the shared receive buffer is recognized by identity
 public final class UdpSocket implements EpollIoHandle {
 
     /** Receives the datagrams and errors of a socket. */
@@ -161,7 +161,7 @@ public final class UdpSocket implements EpollIoHandle {
      */
     public void send(ByteBuf datagram, long high, long low, int port) {
         if (closed) {
-            // Another event loop can still try to send to a client briefly after this socket has closed.
+            // Drop the datagram. Another event loop may still send to a client shortly after this socket has closed.
             datagram.release();
             return;
         }
@@ -187,9 +187,9 @@ public final class UdpSocket implements EpollIoHandle {
     }
 
     /**
-     * Sends an IPv4 datagram immediately with the DF bit set. A datagram that exceeds the known path MTU is sent
-     * anyway. The router that drops it then reports an ICMP error each time, so the client is notified even if it
-     * missed the first error.
+     * Sends an IPv4 datagram immediately with the DF (don't fragment) bit set, even if it exceeds the known path MTU. A
+     * router then reports an ICMP error for every oversized datagram, so a client that missed the first error is still
+     * notified.
      */
     void sendUnfragmented(ByteBuf datagram, long high, long low, int port) {
         loop.send(this);
@@ -200,9 +200,12 @@ public final class UdpSocket implements EpollIoHandle {
     }
 
     /**
-     * Clears the DF bit by default. RFC 8656 section 15 sets DF only on data that a client sends with DONT-FRAGMENT, so
-     * that a path with a smaller MTU does not drop other data. IPv6 has no such bit. The mode used here ignores the
-     * path MTU in ICMP errors, so that an attacker cannot force tiny fragments, but still reports those errors.
+     * Makes the socket send IPv4 datagrams without the DF (don't fragment) bit, so that a path with a smaller MTU does
+     * not drop them. RFC 8656 section 15 sets DF only on data that a client sends with DONT-FRAGMENT. IPv6 has no such
+     * bit.
+     *
+     * <p>With IP_PMTUDISC_OMIT, the kernel still reports ICMP errors but ignores the path MTU in them, so an attacker
+     * cannot force tiny fragments.
      */
     private void clearDontFragment() {
         try {

@@ -14,8 +14,8 @@ final class UdpSocketReader {
     private static final int READS_PER_EVENT = 4;
 
     /**
-     * The maximum number of {@link PacketMemory} slots that one coalesced read needs when each datagram gets headroom:
-     * 64 KiB of data plus the gaps.
+     * The maximum number of {@link PacketMemory} slots needed to split one coalesced read (UDP_GRO) into datagrams. The
+     * slots must hold up to 64 KiB of data, plus free space for a header in front of each datagram.
      */
     private static final int MAX_SPLIT_SLOTS = 6;
 
@@ -134,9 +134,9 @@ final class UdpSocketReader {
     }
 
     /**
-     * Discards data that arrived between the last read and the disabling of coalescing, which is usually none. Such
-     * data may be several coalesced datagrams that look like a single one. UDP permits losing them, but not delivering
-     * them concatenated.
+     * Discards the data that arrived between the last read and the disabling of coalescing; usually there is none. The
+     * kernel no longer reports segment sizes, so several coalesced datagrams would look like a single one. UDP permits
+     * losing datagrams, but not concatenating them.
      */
     private void dropAmbiguous(DatagramHeaders in, int slot) {
         for (int i = 0; i < DatagramBatcher.MAX_RECEIVE_BATCH; i++) {
@@ -168,7 +168,8 @@ final class UdpSocketReader {
             int size = Math.min(segment, length - from);
             int at = start + from;
             if (headroom && from > 0) {
-                // The preceding bytes belong to the previous datagram, so copy this one to a location with headroom.
+                // Each datagram needs free space in front of it for a TURN header. Here that space holds the previous
+                // datagram, so copy this datagram elsewhere.
                 if (copyOffset == 0 || copyOffset + size > end) {
                     int next = loop.memory().used();
                     loop.memory().markUsed(1);

@@ -3,7 +3,8 @@ package org.trestle.turn.policy;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * Extracts the IPv4 address that some IPv6 address forms embed. A translator on the path would deliver to that address.
+ * Extracts the IPv4 address that some IPv6 address forms embed. The peer rules must check that address too, because a
+ * translator or tunnel on the path may deliver the packet to it.
  */
 final class EmbeddedIpv4 {
     /** The result if no IPv4 address is embedded. It differs from the low 64 bits of every IPv4-mapped address. */

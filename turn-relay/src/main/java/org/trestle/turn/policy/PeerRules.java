@@ -12,16 +12,16 @@ import org.trestle.turn.stun.AddressFamily;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * Decides which peers clients may reach. The first matching rule applies:
+ * Decides which peer addresses TURN clients may reach. The first matching rule applies:
  *
  * <p>(1) Unspecified, multicast and broadcast addresses are denied. (2) Networks on the operator's deny list are
- * denied. (3) On this host, only ports that the relay currently holds are allowed (relay to relay). (4) The relay port
- * ranges of the cluster's relays are allowed, except for service ports. (5) Networks on the operator's allow list are
- * allowed. (6) Other ports on the hosts of those relays, and special-purpose networks, are denied. (7) Everything else
- * is allowed.
+ * denied. (3) On this host, only the relay ports that are currently allocated are allowed, for traffic between two
+ * allocations. (4) The relay port ranges of the cluster's relays are allowed, except for service ports. (5) Networks on
+ * the operator's allow list are allowed. (6) Other ports on the hosts of those relays, and special-purpose networks,
+ * are denied. (7) Everything else is allowed.
  *
- * <p>A trial cluster whose relays are all on loopback addresses is treated as if they were on separate hosts. An IPv6
- * address that embeds an IPv4 address is allowed only if both addresses are. Thread-safe.
+ * <p>In a trial cluster whose relays all use loopback addresses, each address counts as a separate host. An IPv6
+ * address that embeds an IPv4 address is allowed only if both addresses are allowed. Thread-safe.
  */
 public final class PeerRules implements PeerPolicy {
     private final Settings settings;
@@ -148,8 +148,9 @@ public final class PeerRules implements PeerPolicy {
     }
 
     /**
-     * Returns whether the address belongs to a relay of the cluster and the port is in that relay's port range. This
-     * host's service ports are excluded on every relay, because all nodes use the same service ports.
+     * Returns whether the address belongs to a relay of the cluster and the port is in that relay's port range. A port
+     * on which this host runs a service never qualifies, even on another relay, because all nodes run their services on
+     * the same ports.
      */
     private boolean isRelayed(long high, long low, int port) {
         return relays.get().stream().anyMatch(relay -> relay.isAt(high, low) && relay.has(port))

@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * Creates an allocation on one TURN server of any vendor and deletes it again. A single client cannot verify more than
- * that. The methods block.
+ * Tests one TURN server of any vendor by creating an allocation and deleting it again. It relays no data, because that
+ * would need a second client or a peer. The methods block.
  */
 public final class AllocationProbe {
     private static final int UNAUTHORIZED = 401;

@@ -106,9 +106,9 @@ final class ProbeClient implements Closeable {
     }
 
     /**
-     * Verifies without credentials that the relay answers. This method first sends an Allocate request, which the relay
-     * answers with a challenge and records. It then learns this client's server-reflexive address from a Binding
-     * request.
+     * Verifies without credentials that the relay answers. It first sends an Allocate request, which the relay records
+     * and answers with an authentication challenge. It then sends a Binding request to learn this client's
+     * server-reflexive address.
      */
     void ping() throws ProbeFailedException {
         exchange(StunMethod.ALLOCATE, into -> into.number(AttributeType.REQUESTED_TRANSPORT, UDP << 24));

@@ -27,8 +27,8 @@ public final class RelayReachabilityProbe {
     private static final int PAYLOAD_BYTES = 32;
 
     /**
-     * The minimum time to wait for a packet. It applies when the overall timeout has run out, so that a packet that has
-     * already arrived is still read.
+     * The minimum time to wait for a packet. Even after the overall deadline has passed, the probe waits this long, so
+     * that it still reads a packet that has already arrived.
      */
     private static final int POLL_MILLIS = 3;
 
@@ -111,7 +111,10 @@ public final class RelayReachabilityProbe {
         }
     }
 
-    /** Returns the clients that received the data, each with the address at which the relay saw {@code peer}. */
+    /**
+     * Sends {@code data} from the socket {@code peer} to each client's relayed address. Returns the clients that
+     * received it, each mapped to the source address that the relay reported.
+     */
     private static Map<ProbeClient, TransportAddress> inbound(
             DatagramSocket peer, Map<ProbeClient, TransportAddress> relayed, byte[] data)
             throws IOException, ProbeFailedException {

@@ -187,7 +187,10 @@ final class AllocateHandler {
         }
     }
 
-    /** Claims the socket that the request's token reserved, and releases the reservation's quota. */
+    /**
+     * Claims the socket that was reserved for the request's RESERVATION-TOKEN. The reservation then no longer counts
+     * against the account's quota.
+     */
     private PortReservations.@Nullable ClaimedSocket reserved(AuthenticatedRequest request, String account) {
         int at = request.message().find(AttributeType.RESERVATION_TOKEN);
         long token = request.message().bytes().getLong(at);

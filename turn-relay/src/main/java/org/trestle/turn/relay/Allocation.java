@@ -94,7 +94,8 @@ public final class Allocation {
     }
 
     /**
-     * Returns the client's address at creation. Quotas count this address even after the client has moved (RFC 8016).
+     * Returns the address that the client had when it created the allocation. The per-address quota stays charged to
+     * this address even after the client has moved (RFC 8016).
      */
     TransportAddress openedFrom() {
         return openedFrom;
@@ -123,7 +124,10 @@ public final class Allocation {
         return ipv4 != null && ipv6 != null;
     }
 
-    /** Returns the family whose address has expired while the other is still valid, or null. */
+    /**
+     * For an allocation with both an IPv4 and an IPv6 relayed address, returns the address family that has expired
+     * while the other is still valid. Otherwise returns null.
+     */
     @Nullable
     AddressFamily expiredFamily(long now) {
         if (!isDual() || !isOpen(now)) {

@@ -6,7 +6,10 @@ import org.trestle.turn.stun.TransportAddress;
 /** Decides whether this relay accepts new allocations, and selects an alternate server if it does not. Thread-safe. */
 public interface AlternateServers {
 
-    /** Returns whether new allocations are refused, with 300 if there is an alternate server and with 508 otherwise. */
+    /**
+     * Returns whether this relay is being drained. It then refuses new allocations, with error 300 (Try Alternate) if
+     * an alternate server is known and with error 508 otherwise.
+     */
     boolean isDraining();
 
     /**

@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * Limits the rate of responses to unauthenticated UDP requests per network, so that spoofed requests do little harm to
- * the network that they name. Loopback is exempt because remote senders cannot use its addresses.
+ * Limits the rate of responses to unauthenticated UDP requests per source network, so that requests with a spoofed
+ * source cannot flood that network. Loopback is exempt because remote senders cannot use its addresses.
  */
 final class ChallengeRateLimiter {
     private final @Nullable NetworkRateLimiter rate;

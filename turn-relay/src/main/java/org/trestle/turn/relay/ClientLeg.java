@@ -4,11 +4,12 @@ import io.netty.buffer.ByteBuf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A leg is the relay's transport to one client: a five-tuple on a UDP listener, or one connection. It is confined to
- * the event loop of its {@link Relay}.
+ * The relay's connection to one client, called a leg: a five-tuple on a UDP listener, or one stream connection. It is
+ * confined to the event loop of its {@link Relay}.
  *
- * <p>For UDP, a leg is created for each datagram from an unknown five-tuple and then discarded, unless {@link #retained()}
- * was called. An unauthenticated client therefore leaves no state behind.
+ * <p>For UDP, a temporary leg is created for each datagram from an unknown five-tuple. The leg is kept only if the
+ * relay calls {@link #retained()}, which it does when the client gets an allocation. An unauthenticated client
+ * therefore leaves no state behind.
  */
 public abstract class ClientLeg {
     private final FiveTuple fiveTuple;
@@ -35,8 +36,9 @@ public abstract class ClientLeg {
     }
 
     /**
-     * Sends one complete message, which is padded on a stream transport, and releases it, immediately or at the end of
-     * the loop iteration. A message that cannot be sent is dropped and counted.
+     * Sends one complete message to the client, with padding if the transport is a stream. This method takes ownership
+     * of the buffer, and releases it immediately or at the end of the loop iteration. A message that cannot be sent is
+     * dropped and counted.
      */
     public abstract void send(ByteBuf message);
 

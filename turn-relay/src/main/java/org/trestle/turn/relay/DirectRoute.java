@@ -3,10 +3,10 @@ package org.trestle.turn.relay;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * Maps the relayed ports of a relay behind a 1:1 NAT from its public address to the address on which they are bound.
- * The ports of the two addresses are ignored.
+ * Maps the public address of a relay behind a 1:1 NAT to the private address on which its relayed ports are bound. Only
+ * the IP parts of the two addresses are used.
  *
- * @param advertised the address that clients see in their relayed addresses
+ * @param advertised the public address, which clients see in their relayed addresses
  * @param bound the address at which this host reaches the same ports without crossing the NAT
  * @param firstPort the lowest port of the relay's range
  * @param lastPort the highest port of the relay's range

@@ -5,9 +5,10 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * Lets allocations behind a 1:1 NAT reach each other although the NAT does not reflect traffic (hairpinning). Traffic to
- * the public address of a known relay is sent to its bound address, and traffic from that address is presented to
- * the client as if it came from the public one. The peer rules apply to the address that the client named.
+ * Lets allocations behind a 1:1 NAT reach each other even if the NAT does not support hairpinning. Traffic to the
+ * public address of a known relay is sent to that relay's private address instead. In the other direction, the client
+ * sees the public address as the source. The peer access rules are applied to the address that the client specified,
+ * before any translation.
  *
  * <p>Immutable. Lookups allocate no objects.
  */
@@ -16,7 +17,10 @@ public final class DirectRoutes {
 
     private final DirectRoute[] routes;
 
-    /** The first matching route applies. A route whose two addresses are equal is unnecessary and is dropped. */
+    /**
+     * Creates a routing table in which the first matching route applies. Routes whose public and private addresses are
+     * equal need no translation and are dropped.
+     */
     public DirectRoutes(List<DirectRoute> routes) {
         this.routes = routes.stream()
                 .filter(route -> !is(
@@ -24,7 +28,10 @@ public final class DirectRoutes {
                 .toArray(DirectRoute[]::new);
     }
 
-    /** Returns the address to which traffic for this peer must be sent instead, or null. Its port is meaningless. */
+    /**
+     * Returns the private address to use instead of this peer's public address, or null if the peer needs no
+     * translation. Only the IP part of the result is meaningful.
+     */
     public @Nullable TransportAddress destinationFor(long high, long low, int port) {
         for (DirectRoute route : routes) {
             if (route.covers(port) && is(route.advertised(), high, low)) {
@@ -35,12 +42,12 @@ public final class DirectRoutes {
     }
 
     /**
-     * Returns the public address under which the client of {@code allocation} knows this sender, or null if the
-     * sender's address needs no translation. The port of the result is meaningless.
+     * Translates a sender's private address to the public address that the client of {@code allocation} knows. Returns
+     * null if no translation applies. Only the IP part of the result is meaningful.
      *
-     * <p>The sender need not be a relay, because a media server may share a host and a port range with one. The address
-     * is therefore not translated if the client has bound a channel to the untranslated address, or has no permission
-     * for the public address.
+     * <p>A packet from a relay's address and port range may come from a media server on the same host instead. The
+     * address is therefore translated only if the client has a permission for the public address and no channel bound
+     * to the private one.
      */
     @Nullable
     TransportAddress sourceFor(Allocation allocation, HeldPorts held, long high, long low, int port) {

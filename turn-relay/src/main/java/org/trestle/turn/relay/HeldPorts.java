@@ -3,8 +3,9 @@ package org.trestle.turn.relay;
 import org.trestle.turn.stun.AddressFamily;
 
 /**
- * Reports which ports of its range the relay currently holds. A port that the relay holds for one transport and family
- * may belong to another process for the others. Thread-safe and non-blocking.
+ * Reports which ports of the relay port range the relay currently has open. The answer is specific to a transport and
+ * an address family, because another process may use the same port number with a different transport or family.
+ * Thread-safe and non-blocking.
  */
 @FunctionalInterface
 public interface HeldPorts {
@@ -17,8 +18,8 @@ public interface HeldPorts {
     boolean holds(int port, AddressFamily family, boolean tcp);
 
     /**
-     * Returns the number of ports released so far. As long as this number is unchanged, every port for which
-     * {@link #holds} returned true is still held.
+     * Returns how many times the relay has closed a port so far. As long as this number is unchanged, every port for
+     * which {@link #holds} returned true is still open.
      */
     default long releases() {
         return 0;

@@ -73,7 +73,8 @@ final class MediaForwarder {
         }
         long now = clock.nanos();
         ChannelBinding binding = allocation.channels.find(message.getUnsignedShort(start));
-        // A dual allocation may have released the channel's address family in the meantime.
+        // The last condition covers an allocation with both IPv4 and IPv6 addresses that has released the channel's
+        // address family since the channel was bound.
         if (binding == null || !binding.isAlive(now) || binding.socket.allocation != allocation) {
             return DropReason.UNBOUND_CHANNEL;
         }
@@ -92,7 +93,8 @@ final class MediaForwarder {
     }
 
     /**
-     * Checks the peer policy again, because another process may have taken a local port since the channel was bound.
+     * Returns whether the peer policy still allows the channel's peer. If the peer is a relayed port on this host, the
+     * relay may have closed that port since the channel was bound, and another process may now use it.
      */
     private boolean isStillAllowed(ChannelBinding binding) {
         long changes = policy.version();
@@ -129,7 +131,7 @@ final class MediaForwarder {
         if (socket == null) {
             return DropReason.UNUSABLE_INDICATION;
         }
-        // With IPv6 on either side the attribute is ignored (RFC 8656 section 13).
+        // DONT-FRAGMENT is ignored if the client or the peer uses IPv6 (RFC 8656 section 13).
         boolean dontFragment = address.family() == AddressFamily.IPV4
                 && allocation.leg.fiveTuple().client().isIpv4()
                 && message.has(AttributeType.DONT_FRAGMENT);
