@@ -17,13 +17,16 @@ import org.trestle.node.turn.RelayAddressPlanner;
 import org.trestle.node.turn.RelayPlan;
 import org.trestle.node.turn.TurnConfig;
 
-/** Derives the addresses of an edge and its relay from the options and from the addresses of this host. */
+/**
+ * Derives the addresses of an edge (the DMZ proxy) and of its TURN relay from the configuration and from the addresses
+ * of this host.
+ */
 public final class EdgeAddresses {
     private EdgeAddresses() {}
 
     /**
-     * Plans the addresses of the edge's TURN relay. By default, the relay listens on both the inner and the outer
-     * address, and opens its relayed ports on the outer one.
+     * Determines the addresses of the edge's TURN relay. By default, the relay listens for clients on both the inner
+     * (cluster-facing) and the outer (Internet-facing) address, and opens its relayed ports on the outer address.
      */
     public static RelayPlan relayPlan(EdgeConfig edge, TurnConfig turn) throws ConsoleException {
         List<InetAddress> own = RelayAddressPlanner.hostAddresses();

@@ -14,13 +14,13 @@ import org.trestle.node.config.Options;
 import org.trestle.turn.policy.IpNetwork;
 
 /**
- * The options below {@code trestle.edge}. A port is 0 if it is disabled.
+ * The configuration options under {@code trestle.edge}. A port is 0 if it is disabled.
  *
- * @param inner the address on which nodes and inside TURN clients connect
- * @param outer the address on which outside clients connect
- * @param publicAddress the address of {@code outer} beyond a static NAT, or null
+ * @param inner the address to which the cluster's nodes and TURN clients of the internal network connect
+ * @param outer the address to which outside clients connect
+ * @param publicAddress the public address that a static NAT maps to {@code outer}, or null
  * @param proxies the load balancers, whose connections begin with a PROXY protocol header
- * @param timeout the time after which a silent control link is considered lost
+ * @param timeout the time after which a silent control connection to a node is considered lost
  */
 public record EdgeConfig(
         Path data,

@@ -23,7 +23,7 @@ import org.trestle.edge.protocol.TunnelIdentity;
  * contains no secret of that cluster. All methods block.
  */
 public final class EdgeDirectory {
-    /** The time within which a token must be used. */
+    /** The time within which an enrollment token from {@code trestle edge init} must be used. */
     public static final Duration TOKEN_LIFETIME = Duration.ofHours(24);
 
     private static final ByteFormat FORMAT = new ByteFormat(1);
@@ -32,8 +32,8 @@ public final class EdgeDirectory {
     private final Path enrollmentFile;
 
     /**
-     * The progress of the enrollment. The token stays valid until the cluster opens its first control link, so that an {@code edge
-     * add} that was interrupted can be repeated.
+     * The state of this edge's enrollment in a cluster. The enrollment token stays valid until the cluster opens its
+     * first control connection, so that an interrupted {@code edge add} command can be repeated.
      *
      * @param secretHash the SHA-256 of the token's secret; empty once the token has been used
      * @param cluster the fingerprint of the cluster's certificate; empty until a cluster has presented the token
@@ -56,7 +56,10 @@ public final class EdgeDirectory {
         return enrollment().isComplete();
     }
 
-    /** Creates the key if there is none, and returns a new token. The previous token and the previous cluster lose their access. */
+    /**
+     * Creates the edge's key if there is none, and returns a new enrollment token. Any earlier token becomes invalid,
+     * and a previously enrolled cluster loses its access.
+     */
     public EnrollmentToken initialize(Instant now, SecureRandom random) throws IOException {
         if (!Files.exists(identityFile)) {
             Files.createDirectories(

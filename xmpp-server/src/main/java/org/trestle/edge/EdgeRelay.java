@@ -31,7 +31,10 @@ import org.trestle.turn.relay.RelayRefusal;
 import org.trestle.turn.relay.Transport;
 import org.trestle.turn.stun.TransportAddress;
 
-/** The TURN relay of an edge. It accepts only the keys that the nodes have sent. Thread-safe. */
+/**
+ * The TURN relay of an edge. It accepts only credentials derived from the shared keys that the cluster's nodes have
+ * sent to the edge. Thread-safe.
+ */
 final class EdgeRelay implements LocalRelay, AlternateServers {
     private static final int MAX_REPORTED_REFUSALS = 20;
     private static final int MAX_REPORTED_CHARS = 400;

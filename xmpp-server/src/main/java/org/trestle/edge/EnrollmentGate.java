@@ -15,8 +15,8 @@ import org.trestle.edge.EdgeDirectory.Enrollment;
 import org.trestle.edge.forward.ClusterGate;
 
 /**
- * Admits the cluster that has presented the edge's token. It reads the data directory for each decision, so {@code trestle edge
- * init} takes effect while the edge runs. Thread-safe.
+ * Grants access to the edge only to the cluster that enrolled with the edge's enrollment token. It reads the enrollment
+ * from the data directory for each decision, so {@code trestle edge init} takes effect without a restart. Thread-safe.
  */
 final class EnrollmentGate implements ClusterGate {
     private static final Logger log = LoggerFactory.getLogger(EnrollmentGate.class);
@@ -28,7 +28,10 @@ final class EnrollmentGate implements ClusterGate {
     private volatile String pinned = "";
     private boolean failing;
 
-    /** A decision that may read and write the enrollment. It returns the cause of a refusal, or null. */
+    /**
+     * Decides whether to accept a node's request, and may update the stored enrollment. It returns the reason for a
+     * refusal, or null to accept.
+     */
     private interface Decision {
         @Nullable
         String decide(Enrollment enrollment) throws IOException;
@@ -82,7 +85,8 @@ final class EnrollmentGate implements ClusterGate {
     }
 
     /**
-     * Reads the enrollment from the data directory again, asynchronously, so that {@link #isPinned} reflects a reset.
+     * Reloads the enrollment from the data directory asynchronously. If the operator has reset the enrollment,
+     * {@link #isPinned} then returns false for the old cluster.
      */
     void refresh() {
         decide(enrollment -> null);

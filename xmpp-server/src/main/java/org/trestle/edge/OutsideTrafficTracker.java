@@ -21,8 +21,9 @@ import org.trestle.turn.relay.RelayRefusal;
 import org.trestle.turn.relay.Transport;
 
 /**
- * Records the latest outside traffic of the edge's relay. The doctor cannot see the outer firewall, so this is its only evidence
- * that the relay is reachable. Thread-safe.
+ * Records when the edge's TURN relay last received traffic from outside clients and peers. The {@code doctor}
+ * diagnostic command cannot inspect the outer firewall, so this traffic is its only evidence that the relay is
+ * reachable. Thread-safe.
  */
 final class OutsideTrafficTracker implements RelayEventListener {
     private final EdgeConfig config;
@@ -62,8 +63,9 @@ final class OutsideTrafficTracker implements RelayEventListener {
     }
 
     /**
-     * Returns whether the address may belong to an outside client or peer. A private address qualifies only if the
-     * edge's advertised address is private too, because its outside clients then have private addresses.
+     * Returns whether the address may belong to a client or peer on the outer side of the edge. A public address always
+     * qualifies. A private address qualifies only if the edge advertises a private address itself, because the outer
+     * network is then private too.
      */
     private boolean mayBeOutside(InetAddress address) {
         return !AddressScope.isInternal(NetUtil.toAddressString(address))

@@ -42,7 +42,10 @@ import org.trestle.node.turn.RelayLauncher;
 import org.trestle.node.turn.RelayPlan;
 import org.trestle.node.turn.TurnConfig;
 
-/** A complete edge: the forwarder and the TURN relay. Its methods block, and must be called by one thread at a time. */
+/**
+ * A running edge (DMZ proxy), which consists of the connection forwarder and the TURN relay. Its methods block, and
+ * must be called by one thread at a time.
+ */
 public final class RunningEdge implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(RunningEdge.class);
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
@@ -83,7 +86,10 @@ public final class RunningEdge implements AutoCloseable {
         this.relay = new EdgeRelay(keys);
     }
 
-    /** Opens the tunnel port and the relay's ports. On failure, nothing stays open. */
+    /**
+     * Opens the tunnel port, to which the cluster's nodes connect, and the TURN relay's ports. On failure, nothing
+     * stays open.
+     */
     public static RunningEdge start(EdgeConfig config, TurnConfig turn, CertificateValidator validator)
             throws ConsoleException, PkiException, IOException {
         EdgeDirectory directory = new EdgeDirectory(config.data());
@@ -153,8 +159,8 @@ public final class RunningEdge implements AutoCloseable {
     }
 
     /**
-     * Reads the enrollment again, to detect that {@code trestle edge init --reset} has ended it. Call this
-     * periodically.
+     * Reloads the stored enrollment, so that the edge notices when {@code trestle edge init --reset} has revoked the
+     * cluster's access. Call this periodically.
      */
     public void checkEnrollment() {
         gate.refresh();

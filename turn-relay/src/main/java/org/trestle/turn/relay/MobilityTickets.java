@@ -7,9 +7,9 @@ import java.util.Base64;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Creates and parses mobility tickets (RFC 8016). A ticket encodes the event loop index, the allocation ID and 15
- * random bytes as 32 characters. Tickets are specified as opaque bytes, but a widely used client stores them as
- * zero-terminated text.
+ * Creates and parses mobility tickets (RFC 8016). A ticket contains the event loop index, the allocation ID and 15
+ * random bytes. It is encoded as 32 Base64 characters although the RFC allows any bytes, because a widely used client
+ * stores tickets as zero-terminated text.
  */
 final class MobilityTickets {
     private static final int RANDOM_AT = 1 + Long.BYTES;
@@ -50,7 +50,7 @@ final class MobilityTickets {
                 : allocations.findMobile(ByteBuffer.wrap(decoded).getLong(1));
     }
 
-    /** Whether {@code ticket} is the newest one of {@code allocation}. */
+    /** Returns whether {@code ticket} is the mobility ticket that was most recently issued for {@code allocation}. */
     static boolean isNewest(byte[] ticket, Allocation allocation) {
         return MessageDigest.isEqual(allocation.ticket, ticket);
     }

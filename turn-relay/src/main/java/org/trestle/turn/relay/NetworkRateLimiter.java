@@ -4,9 +4,9 @@ import java.util.Arrays;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * A rate limiter per network (/24 for IPv4, /48 for IPv6) for unverified source addresses, which must not be able to
- * create state. The table has a fixed size, and networks that hash to the same row share its rate. Confined to one
- * event loop.
+ * Limits the rate of events per source network (/24 for IPv4, /48 for IPv6). Source addresses may be spoofed, so the
+ * table has a fixed size that no sender can increase. Networks that hash to the same row share one rate. Confined to
+ * one event loop.
  */
 public final class NetworkRateLimiter {
     private static final int ROW_BITS = 12;
@@ -18,8 +18,9 @@ public final class NetworkRateLimiter {
     private final long[] paidUntil = new long[1 << ROW_BITS];
 
     /**
-     * @param perSecond the rate per network, at least 1
-     * @param burstNanos the maximum burst, expressed as time at this rate
+     * @param perSecond the events allowed per second and network, at least 1
+     * @param burstNanos the maximum burst, expressed as a duration: a burst may contain as many events as the rate
+     *     allows in this time
      * @param secret the hash seed, which prevents attackers from choosing networks that collide
      */
     public NetworkRateLimiter(int perSecond, long burstNanos, long secret, long nowNanos) {

@@ -20,8 +20,8 @@ public final class PortPool implements HeldPorts {
     private static final int UNUSED = 0;
 
     /**
-     * The number of failed binds after which the search stops. So many failures indicate another problem, such as a
-     * lack of file descriptors.
+     * The number of failed bind attempts after which the search for a free port stops. That many failures suggest a
+     * cause other than busy ports, such as a lack of file descriptors.
      */
     private static final int MAX_FAILED_BINDS = 16;
 
@@ -87,16 +87,16 @@ public final class PortPool implements HeldPorts {
     }
 
     /**
-     * Acquires a free port for which {@code bound}, which tries to bind it, returns true. Returns {@link #NONE} if
-     * there is none.
+     * Finds a free port and marks it as in use. Returns {@link #NONE} if no port is available.
      *
      * @param tcp whether the port is for TCP peers
+     * @param bound tries to bind a socket to a candidate port, and returns whether it succeeded
      */
     public int acquire(AddressFamily family, boolean tcp, IntPredicate bound) {
         return acquire(use(family, tcp), 1, port -> true, bound);
     }
 
-    /** Acquires a free even UDP port that {@code bound} accepts. */
+    /** Like {@link #acquire}, for an even UDP port (EVEN-PORT). */
     public int acquireEven(AddressFamily family, IntPredicate bound) {
         return acquire(use(family, false), 1, port -> (port & 1) == 0, bound);
     }

@@ -40,8 +40,8 @@ final class PortReservations {
     }
 
     /**
-     * Reserves {@code socket} and returns its token. The caller must have acquired one unit of quota for
-     * {@code account} and {@code client}.
+     * Reserves {@code socket} for a later Allocate request and returns the RESERVATION-TOKEN. The caller must already
+     * have charged one allocation to the quotas of {@code account} and {@code client}.
      */
     long reserve(RelaySocket socket, AddressFamily family, String account, TransportAddress client, long now) {
         long token = (long) index << 56 | random.nextLong() >>> 8;
@@ -55,7 +55,8 @@ final class PortReservations {
     }
 
     /**
-     * Consumes the reservation for {@code token}. Returns null unless it is unexpired and belongs to the same account.
+     * Removes the reservation for {@code token} and returns its socket. Returns null if the token is unknown, has
+     * expired or belongs to another account.
      */
     @Nullable
     ClaimedSocket claim(long token, String account, long now) {

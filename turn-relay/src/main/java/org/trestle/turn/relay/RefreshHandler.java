@@ -52,7 +52,10 @@ final class RefreshHandler {
         refresh(request, allocation, moves);
     }
 
-    /** Returns the allocation for a ticket that arrived on a new five-tuple, or null if the request was refused. */
+    /**
+     * Handles a MOBILITY-TICKET (RFC 8016) that arrived on a new five-tuple, and returns the allocation that it
+     * identifies. If the ticket is not acceptable, this method sends the error response and returns null.
+     */
     private @Nullable Allocation moved(AuthenticatedRequest request, byte[] ticket) {
         if (!dependencies.settings().mobility()) {
             answers.refuse(request, RelayRefusal.MOBILITY_FORBIDDEN, "");
@@ -112,7 +115,10 @@ final class RefreshHandler {
         answers.send(request);
     }
 
-    /** Deletes the allocation, or only the address of one family if the other remains. */
+    /**
+     * Deletes the allocation. If the request names one address family and the allocation also has an address of the
+     * other family, only the named family's address is released.
+     */
     private void delete(Allocation allocation, @Nullable AddressFamily family) {
         if (family == null || !allocation.isDual()) {
             allocations.end(allocation, "the client ended it");

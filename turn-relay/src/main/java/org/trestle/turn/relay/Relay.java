@@ -177,8 +177,8 @@ public final class Relay {
     }
 
     /**
-     * Handles a message with too many attributes. A request gets an unsigned error, because its integrity attribute was
-     * not parsed.
+     * Handles a message that has more attributes than the parser reads. A request is answered with an error that has no
+     * MESSAGE-INTEGRITY, because the request could not be authenticated without its remaining attributes.
      */
     private void handleTooManyAttributes(ClientLeg leg) {
         if (message.messageClass() == StunClass.REQUEST) {
@@ -217,8 +217,9 @@ public final class Relay {
     }
 
     /**
-     * Ends the client's allocation if the client has just signed a request with that allocation's credentials and the
-     * operator has withdrawn them.
+     * Ends the client's allocation if its credentials have been withdrawn by the operator, for example by a revocation.
+     * This is detected when the client's latest request was correctly signed with withdrawn credentials of the
+     * allocation's user.
      */
     private void endWithdrawn(ClientLeg leg) {
         Allocation allocation = leg.allocation;
@@ -229,8 +230,9 @@ public final class Relay {
     }
 
     /**
-     * Returns the event loop that must handle a request. This is another loop if the request contains a token, ticket
-     * or ID that that loop issued.
+     * Returns the index of the event loop that must handle a request. A request that contains a reservation token,
+     * mobility ticket or connection ID belongs to the loop that issued that value. Other requests are handled on this
+     * loop.
      */
     private int owningLoop(ClientLeg leg, StunMethod method) {
         if (leg.allocation != null) {
@@ -374,7 +376,10 @@ public final class Relay {
         allocate.advertise(ipv4, ipv6);
     }
 
-    /** Returns the routes to relays behind a NAT, which the peer-facing sockets apply to what they send. */
+    /**
+     * Returns the mapping from the public to the private addresses of relays behind a NAT. The peer-facing sockets use
+     * it to translate the destinations of outgoing packets.
+     */
     public DirectRoutes directRoutes() {
         return routes;
     }

@@ -17,8 +17,8 @@ public interface RelayCredentials {
     LookupResult byHash(byte[] userHash);
 
     /**
-     * Returns whether {@link #byHash} can find every user. Only then is username anonymity offered, because a client
-     * that is offered it always sends USERHASH.
+     * Returns whether {@link #byHash} can find every user. The relay offers username anonymity (RFC 8489) only if this
+     * is true, because clients then always send USERHASH instead of USERNAME.
      */
     default boolean supportsUserHash() {
         return false;
@@ -49,8 +49,8 @@ public interface RelayCredentials {
     record KnownUser(String username, String account, List<Key> keys, List<RetiredKey> retired, long expiresAtMillis)
             implements LookupResult {
         /**
-         * Returns a user with an expired credential, which is valid for existing allocations but for nothing that
-         * counts against a quota.
+         * Returns a user whose credential has expired. Such a user may keep using existing allocations, but may not
+         * create anything that counts against a quota.
          */
         static KnownUser expired(String username, Key key) {
             return new KnownUser(username, username, List.of(key), List.of(), Long.MAX_VALUE);
@@ -58,16 +58,19 @@ public interface RelayCredentials {
     }
 
     /**
-     * The result if there is no usable credential.
+     * The result of a lookup that found no valid credential.
      *
-     * @param reason the reason that is logged, with {@code detail}, for a request that matches none of {@code retired}
-     * @param retired keys that are no longer valid; if the request matches one, that key determines the reason
+     * @param reason the cause of the refusal that is logged, with {@code detail}, unless the request was signed with
+     *     one of the {@code retired} keys
+     * @param retired keys that are no longer valid; if the request was signed with one of them, that key's reason is
+     *     logged instead
      */
     record UnknownUser(RelayRefusal reason, String detail, List<RetiredKey> retired) implements LookupResult {}
 
     /**
-     * A key that is no longer valid, for example after a rotation. A key that has merely expired cannot create
-     * allocations, but can refresh those that were created with it.
+     * A credential key that is no longer valid, for example after a key rotation, with the reason to log. If the reason
+     * is only that the credential has expired, the key can still refresh existing allocations but cannot create new
+     * ones.
      */
     record RetiredKey(Key key, RelayRefusal reason, String detail) {}
 

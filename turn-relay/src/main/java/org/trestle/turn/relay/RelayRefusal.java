@@ -13,7 +13,8 @@ public enum RelayRefusal {
     WRONG_PASSWORD(ErrorCode.UNAUTHENTICATED, "wrong password"),
     EXPIRED(ErrorCode.UNAUTHENTICATED, "the credential has expired"),
     /**
-     * The credential has just expired. This is normal during a call; at the start of a call it indicates clock skew.
+     * The credential expired a short time ago. That is normal for a call in progress. For a call that is just starting,
+     * it suggests that the issuer's clock is wrong.
      */
     CLOCK_OFF(ErrorCode.UNAUTHENTICATED, "the credential has just expired, or a clock is off"),
     NOT_YET_VALID(ErrorCode.UNAUTHENTICATED, "the credential is not valid yet; the clocks differ"),
@@ -65,12 +66,18 @@ public enum RelayRefusal {
         return description;
     }
 
-    /** Returns whether the operator withdrew a valid credential. Allocations created with it are ended. */
+    /**
+     * Returns whether this refusal means that the operator has invalidated the credential: by retiring its key,
+     * revoking its user, or disabling time-limited credentials. Allocations created with such a credential are ended.
+     */
     boolean isWithdrawal() {
         return this == RETIRED_KEY || this == REVOKED || this == SWITCHED_OFF;
     }
 
-    /** Returns whether the credential has merely expired. Allocations created with it continue. */
+    /**
+     * Returns whether this refusal means only that the credential has expired. Existing allocations that were created
+     * with the credential continue.
+     */
     boolean isExpiry() {
         return this == EXPIRED || this == CLOCK_OFF;
     }

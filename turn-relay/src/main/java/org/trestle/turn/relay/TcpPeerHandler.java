@@ -95,7 +95,10 @@ final class TcpPeerHandler {
         }
     }
 
-    /** The data needed to answer a Connect request after its buffer has been released. */
+    /**
+     * The data needed to answer a Connect request once the connection attempt ends. It is copied from the request,
+     * whose buffer has been released by then.
+     */
     private record PendingConnect(
             ClientLeg leg, int transactionHigh, long transactionLow, VerifiedCredential proof, boolean fingerprint) {
         PendingConnect(AuthenticatedRequest request) {
@@ -114,7 +117,7 @@ final class TcpPeerHandler {
 
     private void connected(PendingConnect pending, Link link, @Nullable PeerConnection connection) {
         if (links.get(link.id) != link) {
-            // The allocation has ended in the meantime.
+            // The allocation ended while the connection was being established, so discard the connection.
             if (connection != null) {
                 connection.close();
             }

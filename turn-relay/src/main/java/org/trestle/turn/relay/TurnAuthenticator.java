@@ -25,12 +25,15 @@ final class TurnAuthenticator {
 
     private static final int USERHASH_BYTES = 32;
 
-    /** PASSWORD-ALGORITHMS as {@link org.trestle.turn.stun.StunWriter#passwordAlgorithms} writes it. */
+    /**
+     * The encoded value of the PASSWORD-ALGORITHMS attribute that this relay offers: SHA-256, then MD5. It must match
+     * what {@link org.trestle.turn.stun.StunWriter#passwordAlgorithms} writes.
+     */
     private static final byte[] OFFERED = {0, 2, 0, 0, 0, 1, 0, 0};
 
     /**
-     * A dummy password of typical length. It is turned into a key like a real password, but never authenticates a
-     * request.
+     * A dummy password of typical length. For an unknown user, a key is derived from it so that the check takes as long
+     * as for a known user. It never authenticates a request.
      */
     private static final String DUMMY_PASSWORD = "0123456789abcdefghijklmnopqr";
 
@@ -98,8 +101,8 @@ final class TurnAuthenticator {
     }
 
     /**
-     * Returns the username if the last request was correctly signed with credentials that the operator has withdrawn,
-     * otherwise null.
+     * Returns the username of the most recent request if it was refused only because the operator has invalidated its
+     * credentials, for example by a revocation. Otherwise returns null.
      */
     @Nullable
     String withdrawn() {
@@ -194,8 +197,8 @@ final class TurnAuthenticator {
     }
 
     /**
-     * Accepts a key that has merely expired, unless the request is an Allocate. Otherwise refuses the request with the
-     * key's reason.
+     * Handles a request that was signed with a key that is no longer valid. If the credential has only expired, every
+     * request except Allocate is accepted. In all other cases, the request is refused and the result is null.
      */
     private @Nullable VerifiedCredential handleRetiredKey(
             ClientLeg leg, StunMessage request, @Nullable String username, RetiredKeyMatch signed) {

@@ -56,7 +56,10 @@ final class TurnNonces {
         init(keyMac, secret.bytes());
     }
 
-    /** A nonce of {@code length} characters that begins with {@code cookie}, which may be empty. */
+    /**
+     * Creates a nonce of {@code length} characters that begins with {@code cookie}, the nonce cookie of RFC 8489
+     * section 9.2. The cookie may be empty.
+     */
     byte[] create(String cookie, int length, FiveTuple client, long nowNanos) {
         long slot = slot(nowNanos);
         int encoded = (length - cookie.length()) * 6 / 8;
@@ -116,8 +119,8 @@ final class TurnNonces {
     }
 
     /**
-     * Returns the key for the era (key rotation period) that contains {@code slot}. Eras alternate between two cache
-     * entries, so that the previous key remains available.
+     * Returns the HMAC key for a time slot. The key changes with each era, which is a fixed number of slots. Two keys
+     * are cached, so that nonces of the previous era can be verified without deriving their key again.
      */
     private byte[] keyOf(long slot) {
         long era = slot / SLOTS_PER_ERA;

@@ -71,8 +71,8 @@ final class TurnResponder {
     }
 
     /**
-     * Redirects the client to another relay (RFC 8489 section 10). The response includes the name in that relay's
-     * certificate only if the client uses TLS or DTLS and can verify the response with MESSAGE-INTEGRITY-SHA256.
+     * Redirects the client to another relay with error 300 (RFC 8489 section 10). ALTERNATE-DOMAIN, the name in that
+     * relay's certificate, is included only for a TLS or DTLS client that supports MESSAGE-INTEGRITY-SHA256.
      */
     void tryAlternate(
             AuthenticatedRequest request,
@@ -140,8 +140,9 @@ final class TurnResponder {
     }
 
     /**
-     * Answers a Binding request, which needs no credentials (RFC 8489 section 12). Classic STUN clients understand only
-     * MAPPED-ADDRESS (section 11), and they send CHANGE-REQUEST in every request, even when they want no change.
+     * Answers a Binding request, which needs no credentials (RFC 8489 section 12). Classic STUN clients get
+     * MAPPED-ADDRESS instead of XOR-MAPPED-ADDRESS (section 11). They also send CHANGE-REQUEST in every request, so
+     * that attribute is accepted if it asks for no change.
      */
     void binding(ClientLeg leg, StunMessage request, KnownAttributes known) {
         counters.add(RelayCounters.Count.BINDINGS, 1);
@@ -163,7 +164,10 @@ final class TurnResponder {
         finishUnsigned(leg, request.has(AttributeType.FINGERPRINT));
     }
 
-    /** Begins an indication, or a response to a request whose buffer has been released. */
+    /**
+     * Begins a message from its type and transaction ID. This is for indications, and for delayed responses whose
+     * request is no longer in memory.
+     */
     StunWriter begin(int type, int transactionHigh, long transactionLow) {
         return writer.begin(buffer(), type, transactionHigh, transactionLow);
     }
@@ -179,7 +183,10 @@ final class TurnResponder {
         return writer.end();
     }
 
-    /** Counts and reports the refusal of an authenticated request whose buffer has been released. */
+    /**
+     * Counts a refusal and reports it to the event listener, without sending a response. This is for an authenticated
+     * request that fails later, when it is no longer in memory.
+     */
     void report(ClientLeg leg, VerifiedCredential proof, RelayRefusal reason, String detail) {
         report(leg, proof.user().username(), reason, detail);
     }

@@ -97,7 +97,8 @@ public final class MessageIntegrity {
     }
 
     /**
-     * An HMAC key that, unlike a SecretKeySpec, may be empty, as the password of classic short-term credentials may be.
+     * An HMAC key that may be empty, which {@code SecretKeySpec} does not allow. Short-term credentials of classic STUN
+     * can have an empty password.
      */
     private record HmacKey(byte[] bytes, String algorithm) implements SecretKey {
         private static final long serialVersionUID = 1;

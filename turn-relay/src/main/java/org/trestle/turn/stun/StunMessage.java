@@ -205,8 +205,11 @@ public final class StunMessage {
     }
 
     /**
-     * Returns the first {@code size} (1, 2 or 4) bytes of attribute {@code attributeType} as an unsigned number, or -1 if the
-     * attribute is absent or its length is not {@code length}.
+     * Returns an unsigned number from the start of an attribute's value, or -1 if the attribute is absent or has an
+     * unexpected length.
+     *
+     * @param size the size of the number in bytes: 1, 2 or 4
+     * @param length the expected length of the attribute's value in bytes
      */
     public long number(int attributeType, int size, int length) {
         int at = find(attributeType);

@@ -13,9 +13,9 @@ import org.trestle.turn.net.RelayServer;
 import org.trestle.turn.net.TurnTls;
 
 /**
- * The destination of a client connection, which the edge derives from its first bytes.
+ * The destination of a client connection, which the edge derives from the connection's first bytes.
  *
- * @param serverName the SNI name (RFC 6066 3) if it is the cause of a refusal; otherwise empty
+ * @param serverName the SNI name (RFC 6066 3) if the connection is refused because of that name; otherwise empty
  */
 record ClientRoute(Destination destination, String serverName) {
     private static final ClientRoute NODE = new ClientRoute(Destination.NODE, "");
@@ -59,8 +59,9 @@ record ClientRoute(Destination destination, String serverName) {
     }
 
     /**
-     * Routes a TLS connection by its ALPN protocols and its SNI name. Browsers send no ALPN protocol for TURN, so the
-     * relay's host name also selects the relay.
+     * Selects the destination of a TLS connection from its ALPN protocols and its SNI name. A connection goes to the
+     * TURN relay if it offers a TURN or STUN protocol. Browsers send no ALPN protocol for TURN, so the relay's host
+     * name in SNI selects the relay too.
      */
     private static ClientRoute of(ClientHello hello, Set<String> published, EdgeProfile profile) {
         List<String> protocols = hello.protocols();
@@ -68,7 +69,7 @@ record ClientRoute(Destination destination, String serverName) {
             return RELAY;
         }
         if (protocols.contains(ALPN_XMPP)) {
-            return NODE; // The name is an XMPP domain, which the node checks.
+            return NODE; // The SNI name is then an XMPP domain, which the node validates.
         }
         String name = hello.serverName() == null
                 ? ""

@@ -5,12 +5,21 @@ import java.util.concurrent.CompletionStage;
 
 /** Decides which cluster may use this edge. The methods must not block. */
 public interface ClusterGate {
-    /** Pins a certificate if the secret is that of the current token. Completes with the cause of a refusal, if any. */
+    /**
+     * Enrolls a cluster: if {@code secret} matches the current enrollment token, stores the fingerprint of the
+     * cluster's certificate. Completes with the reason for a refusal, or with an empty result on success.
+     */
     CompletionStage<Optional<String>> enroll(String secret, String fingerprint);
 
-    /** Checks the certificate of a new control link. Completes with the cause of a refusal, if any. */
+    /**
+     * Checks that a node's new control connection uses the enrolled cluster's certificate. Completes with the reason
+     * for a refusal, or with an empty result on success.
+     */
     CompletionStage<Optional<String>> admit(String fingerprint);
 
-    /** Returns whether a certificate that was admitted is still pinned. */
+    /**
+     * Returns whether the certificate with this fingerprint, which {@link #admit} accepted earlier, still belongs to
+     * the enrolled cluster.
+     */
     boolean isPinned(String fingerprint);
 }

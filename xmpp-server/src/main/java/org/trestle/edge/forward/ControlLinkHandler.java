@@ -29,8 +29,8 @@ final class ControlLinkHandler extends SimpleChannelInboundHandler<ControlMessag
     private static final Logger log = LoggerFactory.getLogger(ControlLinkHandler.class);
 
     /**
-     * The limits for output that a node has not read from its control link. A node that exceeds the high water mark
-     * gets no new clients and no replies until the output falls below the low one.
+     * The write buffer water marks of a node's control connection. If the node reads so slowly that the queued output
+     * exceeds the high mark, it gets no new clients and no replies until the output falls below the low mark.
      */
     private static final WriteBufferWaterMark UNREAD_BYTES = new WriteBufferWaterMark(512 * 1024, 1024 * 1024);
 

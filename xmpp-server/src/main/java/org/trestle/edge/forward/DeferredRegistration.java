@@ -4,8 +4,9 @@ import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 
 /**
- * Registers an accepted connection only after the event loop has processed its current batch of events. The connection may have
- * the file descriptor of a socket that was closed earlier in this batch, and netty would pass it that socket's remaining events.
+ * Delays the registration of an accepted connection until the event loop has processed its current batch of events. The
+ * new connection may reuse the file descriptor of a socket that was closed earlier in the batch. If it were registered
+ * at once, netty would pass it the closed socket's remaining events.
  */
 final class DeferredRegistration extends ChannelInboundHandlerAdapter {
     @Override
