@@ -29,8 +29,8 @@ public final class AcceptGuard extends ChannelInboundHandlerAdapter {
     public static final int BACKLOG = 4096;
 
     /**
-     * The number of connections to accept per event loop iteration. With a smaller number, a busy event loop could not
-     * keep up with a flood, so excess connections would not be refused quickly.
+     * The maximum number of connections to accept per event loop iteration. It is high so that a busy event loop keeps
+     * up with a connection flood and can refuse the excess connections quickly.
      */
     private static final int ACCEPTS_PER_TURN = 256;
 
@@ -46,8 +46,8 @@ public final class AcceptGuard extends ChannelInboundHandlerAdapter {
 
     /** Returns the allocator that sets how many connections a listening channel accepts per event loop iteration. */
     public static RecvByteBufAllocator batches() {
-        // With epoll, netty guesses that no more data is waiting, and would therefore accept only one connection per
-        // event loop iteration.
+        // Ignore netty's guess of whether more data is waiting. With epoll it always guesses no, and would accept only
+        // one connection per event loop iteration.
         ServerChannelRecvByteBufAllocator allocator = new ServerChannelRecvByteBufAllocator();
         allocator.respectMaybeMoreData(false).maxMessagesPerRead(ACCEPTS_PER_TURN);
         return allocator;

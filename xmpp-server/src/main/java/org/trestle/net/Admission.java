@@ -26,7 +26,10 @@ public final class Admission {
         CONNECTED,
         /** A connection could not be accepted, for example because the process has no file descriptor left. */
         ACCEPT_FAILED,
-        /** A connection was closed at once, because a limit is reached and no other connection could be displaced. */
+        /**
+         * A new connection was closed at once, because a limit was reached and no existing connection could be closed
+         * to make room.
+         */
         REFUSED_FULL,
         /** An idle or stalled connection without a session was closed to make room. */
         DISPLACED
@@ -42,7 +45,10 @@ public final class Admission {
     private final CompletableFuture<Void> empty = new CompletableFuture<>();
     private volatile boolean closed;
 
-    /** Creates the limits of a listener that does not share the node-wide limit on pending connections. */
+    /**
+     * Creates the limits for a standalone listener. Its connections do not count against the node-wide limit on
+     * connections that have no session yet.
+     */
     public Admission(int maxConnections, int maxUnauthenticated, EventCounters<Event> counters) {
         this(maxConnections, maxUnauthenticated, counters, HandshakeGate.unlimited());
     }
@@ -59,7 +65,10 @@ public final class Admission {
         this.reserved = gate::isReserved;
     }
 
-    /** An admitted connection. Confined to its event loop. */
+    /**
+     * The handle of one admitted connection, through which its owner reports the progress of the login and the close.
+     * Confined to the connection's event loop.
+     */
     public final class Ticket {
         private final PendingConnections.Connection connection;
         private boolean held = true;
@@ -69,8 +78,8 @@ public final class Admission {
         }
 
         /**
-         * Records that the connection's handshake was queued or admitted. For a while, the connection is then not
-         * closed to make room for a new one.
+         * Records that the connection's login handshake was queued or allowed to start. This begins a short grace
+         * period in which the connection is not closed to make room for a new one.
          */
         public void progress() {
             connection.progress();
@@ -84,7 +93,10 @@ public final class Admission {
             connection.authenticated();
         }
 
-        /** Counts a proxy's connection against the client that now uses it. Returns false if that client is at its limit. */
+        /**
+         * Counts this connection from an HTTP proxy against the per-address limit of the client whose request it now
+         * carries. Returns false if that client has reached its limit.
+         */
         public boolean chargeTo(ConnectionPeer client) {
             boolean charged = connection.chargeTo(AddressKey.of(client.client()));
             if (!charged) {
@@ -94,7 +106,10 @@ public final class Admission {
             return charged;
         }
 
-        /** Stops counting a proxy's connection against the client that has used it. */
+        /**
+         * Reverses {@link #chargeTo}: this connection from an HTTP proxy no longer counts against any client's
+         * per-address limit.
+         */
         public void stopChargingClient() {
             connection.chargeTo(null);
         }
@@ -122,13 +137,16 @@ public final class Admission {
      * @param close closes the connection if it is displaced later; called on any thread
      */
     public @Nullable Ticket admit(ConnectionPeer peer, Runnable close) {
-        // The per-address limit is counted separately for each edge. Otherwise an edge could exhaust the limit of
-        // clients that connect by another path, by reporting their addresses.
+        // Count a client address separately for each edge (DMZ proxy) that reports it. Edges are not trusted: with a
+        // shared count, an edge could report a victim's address until the victim's limit is used up.
         String address = AddressKey.of(peer.client());
         return admit(peer, peer.edge() == null ? address : peer.edge() + "/" + address, close);
     }
 
-    /** Like {@link #admit}, for a configured proxy. It carries many clients, so only the limits of the listener and the node apply. */
+    /**
+     * Like {@link #admit}, for a connection from a configured proxy. A proxy carries many clients, so the per-address
+     * limit does not apply; the limits of the listener and the node do.
+     */
     public @Nullable Ticket admitProxy(ConnectionPeer proxy, Runnable close) {
         return admit(proxy, null, close);
     }

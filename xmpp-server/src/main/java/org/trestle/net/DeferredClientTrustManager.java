@@ -8,9 +8,9 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * Requests a client certificate from certain CAs, but accepts any certificate. TLS proves that the client has the key,
- * and SASL later decides whether the certificate is trusted. A client with an untrusted certificate can still log in
- * with its password.
+ * A trust manager that accepts any client certificate and defers validation to SASL. It names the configured CAs when
+ * it requests the certificate, and TLS proves that the client has the key. A client with an untrusted certificate can
+ * therefore still log in with its password.
  */
 final class DeferredClientTrustManager extends X509ExtendedTrustManager {
     private final List<X509Certificate> authorities;

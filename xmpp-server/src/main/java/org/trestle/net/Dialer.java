@@ -49,7 +49,8 @@ public final class Dialer {
                 connected.completeExceptionally(
                         new IOException("no answer within " + timeout.toSeconds() + " seconds"));
             } else {
-                // Netty wraps the system's message in the name of the system call and the address.
+                // Keep only the operating system's error message. Netty adds the name of the system call before it and
+                // the address after it.
                 String message = String.valueOf(result.cause().getMessage())
                         .replaceFirst("^.*failed[^:]*: ", "")
                         .replaceFirst(": \\S*/.*$", "");

@@ -14,9 +14,9 @@ import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Captures the TLS exporter secrets of BoringSSL connections. The Java binding has no API for exporting keying
- * material, but it passes the secrets to a key log callback. This class keeps each secret in memory until the end of
- * its handshake is handled. Thread-safe.
+ * Captures the TLS exporter secrets of BoringSSL connections. BoringSSL's Java binding has no API for exporting keying
+ * material, but it passes the secrets to a key log callback. This class keeps each secret in memory until {@link #take}
+ * retrieves it after the handshake. Thread-safe.
  */
 public final class ExporterSecrets implements KeyLogCallback {
     private static final ExporterSecrets ALL = new ExporterSecrets();
@@ -56,8 +56,9 @@ public final class ExporterSecrets implements KeyLogCallback {
     }
 
     /**
-     * Finds the field with the address of the binding's own context. Passing the publicly available BoringSSL address
-     * would crash the JVM.
+     * Finds, by reflection, the field in which netty keeps the native address of the Java binding's TLS context.
+     * Returns null if this netty version has no such field. Netty's public API exposes only the address of the
+     * underlying BoringSSL context, and passing that to the binding would crash the JVM.
      */
     private static @Nullable Field context() {
         try {

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * The key and certificate chain that a node presents to clients and components.
  *
  * @param chain the node's certificate, followed by the intermediate certificates
- * @param keyFile the name of the key file as the operator gave it; the same applies to the other file names
+ * @param keyFile the name of the key file; like the other file names, it is kept as the operator entered it
  * @param open whether the chain is incomplete: the files do not contain the issuer of its last certificate, either as
  *     an intermediate or as a root
  */

@@ -18,9 +18,11 @@ import javax.net.ssl.X509ExtendedKeyManager;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the certificate for a handshake: by the SNI name (RFC 6066 3), or else by the domain in the stream header
- * before STARTTLS (the engine's peer host), or else the node's own. Certificates can be replaced at runtime, and
- * handshakes in progress keep the previous ones.
+ * Selects the certificate for a TLS handshake. It uses the SNI name (RFC 6066 3) if there is one. Otherwise it uses the
+ * domain from the stream header before STARTTLS, which is passed as the engine's peer host. The fallback is the node's
+ * own certificate.
+ *
+ * <p>Certificates can be replaced at runtime. Handshakes in progress keep using the previous ones.
  */
 public final class ServerKeys extends X509ExtendedKeyManager {
     private static final String OWN = "";
@@ -29,7 +31,10 @@ public final class ServerKeys extends X509ExtendedKeyManager {
     private volatile Generation current;
     private volatile Generation previous;
 
-    /** A snapshot of the identities. The node's own identity has the empty name. */
+    /**
+     * An immutable snapshot of all certificates and their keys, by domain. The node's default certificate is stored
+     * under the empty name.
+     */
     private record Generation(int number, Map<String, ServerIdentity> identities, boolean unsupportedByBoringSsl) {
 
         static Generation of(int number, Map<String, ServerIdentity> identities) {
@@ -58,8 +63,9 @@ public final class ServerKeys extends X509ExtendedKeyManager {
         byDomain.forEach((domain, identity) -> all.put(HostNames.ascii(domain), identity));
         all.put(OWN, own);
         if (all.equals(current.identities())) {
-            // A new generation would evict the previous one, which handshakes in progress may still use, and TLS
-            // would cache the same keys again.
+            // Nothing has changed, so keep the current snapshot of certificates. A new snapshot would evict the
+            // previous one, which handshakes in progress may still use. It would also make the TLS provider cache the
+            // same keys again.
             return;
         }
         previous = current;
@@ -96,7 +102,11 @@ public final class ServerKeys extends X509ExtendedKeyManager {
         return Objects.requireNonNull(now.identities().get(identityName(now, HostNames.ascii(host))));
     }
 
-    /** Selects the host's own identity, or that of its parent domain if it covers the host, as it may a room service. */
+    /**
+     * Returns the name of the certificate to present for a host. That is the host's own certificate if there is one.
+     * Otherwise it is the parent domain's certificate if that also covers the host, as is common for a room service.
+     * The fallback is the node's default certificate.
+     */
     private static String identityName(Generation generation, String host) {
         if (generation.identities().containsKey(host)) {
             return host;

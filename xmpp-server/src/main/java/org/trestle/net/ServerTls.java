@@ -43,8 +43,9 @@ public final class ServerTls {
     /** The TLS implementation. */
     public enum Provider {
         /**
-         * Uses the JDK if it can export keying material ({@code tls-exporter}, Java 25 and later). Otherwise uses
-         * BoringSSL, whose handshakes cost half as much, or the JDK if BoringSSL does not load.
+         * Selects the provider automatically. The JDK is preferred if it can export keying material for
+         * {@code tls-exporter} channel binding, which requires Java 25. On older versions BoringSSL is used, because
+         * its handshakes cost half as much. If BoringSSL does not load, the JDK is the fallback.
          */
         AUTO,
         /** Uses BoringSSL, and fails if its library does not load. */
@@ -135,8 +136,8 @@ public final class ServerTls {
         SslProvider chosen = provider.chosen();
         SslContextBuilder builder = chosen == SslProvider.JDK
                 ? SslContextBuilder.forServer(keys)
-                // The cache avoids parsing the key and the chain in every handshake. It is safe because aliases are
-                // never reused.
+                // The caching factory avoids parsing the key and the certificate chain in every handshake. Its entries
+                // cannot become stale, because a replaced certificate gets a new key manager alias.
                 : SslContextBuilder.forServer(
                         new OpenSslCachingX509KeyManagerFactory(new SingleKeyManagerFactory(keys)));
         return builder.sslProvider(chosen)

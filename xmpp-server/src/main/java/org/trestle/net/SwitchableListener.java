@@ -19,7 +19,10 @@ public final class SwitchableListener {
     private volatile InetSocketAddress address;
     private volatile @Nullable Channel socket;
 
-    /** The latest change. Changes run one after another. */
+    /**
+     * Completes when the most recently requested opening or closing of the socket has finished. The next request is
+     * chained to it, so that requests run one after another.
+     */
     private CompletionStage<Void> change = CompletableFuture.completedFuture(null);
 
     private boolean closed;

@@ -27,7 +27,8 @@ public final class TlsExporter {
     private static final @Nullable Method EXPORT = find();
 
     /**
-     * Caches, for each {@code SSLSession} class, whether it overrides the inherited export method, which only throws.
+     * Caches, for each {@code SSLSession} class, whether it supports exporting keying material. It does if it overrides
+     * the JDK's default export method, which only throws.
      */
     private static final ClassValue<Boolean> EXPORTING = new ClassValue<>() {
         @Override

@@ -97,7 +97,7 @@ public final class TrialHandshake {
     /** Ignores exceptions, because the failure is read from the handshake future. */
     private static final class ExceptionIgnorer extends ChannelInboundHandlerAdapter {
         @Override
-        @SuppressWarnings("deprecation") // This method is the handler for inbound errors.
+        @SuppressWarnings("deprecation") // netty still reports inbound errors through this method
         public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {}
     }
 }

@@ -31,16 +31,16 @@ import org.trestle.net.SwitchableListener;
 import org.trestle.net.Transports;
 
 /**
- * Opens the tunnel port and the public ports of an edge. The public ports are open only while a node accepts clients and the
- * edge is not draining, because a refused connection is the only signal that makes every client and load balancer try the
- * next address. Thread-safe.
+ * Opens the ports of an edge: the tunnel port for the cluster's nodes, and the public ports for clients. The public
+ * ports are closed while no node accepts clients or the edge is draining. A refused connection is the only signal that
+ * makes every client and load balancer try the next address. Thread-safe.
  */
 public final class Forwarder {
     private static final Logger log = LoggerFactory.getLogger(Forwarder.class);
 
     /**
-     * The limits, in total and per address, for connections to the tunnel port that have not authenticated yet. They
-     * are high because a node opens many data connections at once.
+     * The limits, in total and per address, for unauthenticated connections to the tunnel port, where the cluster's
+     * nodes connect. They are high because a node opens one connection per forwarded client, and may open many at once.
      */
     private static final int MAX_PENDING_TUNNEL_CONNECTIONS = 10_000;
 
@@ -179,7 +179,10 @@ public final class Forwarder {
                 }));
     }
 
-    /** Closes all ports, and resets the clients so that they resume through another edge at once. */
+    /**
+     * Closes all ports, and closes the client connections with a TCP reset so that the clients resume their sessions
+     * through another edge at once.
+     */
     public CompletionStage<Void> close() {
         CompletableFuture<Void> closed = new CompletableFuture<>();
         if (!group.isShuttingDown()) {

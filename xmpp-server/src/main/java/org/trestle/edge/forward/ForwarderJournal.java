@@ -68,7 +68,10 @@ final class ForwarderJournal {
         }
     }
 
-    /** @param cause one of a fixed set of texts */
+    /**
+     * @param cause the reason for refusing the connection. It must come from a fixed set of texts, because it is the
+     *     key for counting and rate limiting.
+     */
     void tunnelRefused(String cause, InetAddress peer) {
         tunnelRefusals.record(cause, peer);
         if (isDue(cause)) {

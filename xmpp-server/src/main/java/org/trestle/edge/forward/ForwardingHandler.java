@@ -19,21 +19,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies the input of one socket to another. A client and its data connection each have one. Reading stops as soon as the other
- * socket does not accept a write completely, so the kernel's flow control reaches the sender and an idle pair holds no buffer.
+ * Copies the input of one socket (the source) to another (the target). Each forwarded client has two instances, one per
+ * direction between the client and the node. Reading pauses as soon as the target does not accept a write completely.
+ * TCP flow control then slows the sender, and an idle connection needs no buffer.
  */
 final class ForwardingHandler extends ChannelInboundHandlerAdapter implements QueuedDataBudget.Direction {
     /** The maximum size of a read, which is that of the largest TLS record without its overhead. */
     static final int BUFFER_BYTES = 16 * 1024;
 
-    /** How long a pair stays open after one of its sockets has ended. */
+    /**
+     * How long a forwarded connection may stay half-closed. After the client's or the node's socket has ended, both are
+     * reset when this time has passed.
+     */
     static final Duration HALF_CLOSED_TIMEOUT = Duration.ofSeconds(10);
 
     private static final Logger log = LoggerFactory.getLogger(ForwardingHandler.class);
 
     /**
-     * Water marks that are never reached, which disables netty's writability events. This handler does its own flow
-     * control, and those events would cost time on every message.
+     * Write buffer water marks so high that they are never reached, which disables netty's writability events. This
+     * handler does its own flow control, and those events would cost time on every message.
      */
     private static final WriteBufferWaterMark NEVER_UNWRITABLE =
             new WriteBufferWaterMark(Integer.MAX_VALUE - 1, Integer.MAX_VALUE - 1);
@@ -49,7 +53,10 @@ final class ForwardingHandler extends ChannelInboundHandlerAdapter implements Qu
         this.budget = budget;
     }
 
-    /** Connects two open sockets of the same event loop, and sends the bytes that were already read from the client. */
+    /**
+     * Starts forwarding in both directions between a client's socket and a node's socket, which must use the same event
+     * loop. {@code received} holds the bytes already read from the client, which are sent first.
+     */
     static void connect(SocketChannel client, SocketChannel node, ByteBuf received, QueuedDataBudget budget) {
         install(node, client, budget);
         ForwardingHandler fromClient = install(client, node, budget);
@@ -92,8 +99,9 @@ final class ForwardingHandler extends ChannelInboundHandlerAdapter implements Qu
     }
 
     /**
-     * Stops reading the source until the target has accepted the queued data. Netty keeps reading a paused socket whose
-     * sender has closed it, so this method can run repeatedly, and each call charges one buffer to the budget.
+     * Stops reading the source socket until the target socket has accepted the queued data, and counts one buffer
+     * against the edge's limit on queued data. It can be called again while reading is paused, because netty keeps
+     * reading a socket that the sender has closed.
      */
     private void pause() {
         source.config().setAutoRead(false);
@@ -106,8 +114,8 @@ final class ForwardingHandler extends ChannelInboundHandlerAdapter implements Qu
     }
 
     /**
-     * Resumes reading the source unless its input has ended. Netty removes such a socket from epoll, and fails if it is
-     * then asked to read.
+     * Resumes reading the source socket, unless its input has ended. Netty removes a socket from epoll when its input
+     * ends, and a later request to read would fail.
      */
     private void resume() {
         if (source.isActive() && !source.isInputShutdown()) {
@@ -142,7 +150,10 @@ final class ForwardingHandler extends ChannelInboundHandlerAdapter implements Qu
         afterQueuedData(target::close);
     }
 
-    /** Runs {@code action} when the target has accepted all data, and resets the pair if it is still open after the timeout. */
+    /**
+     * Runs {@code action} once the target socket has accepted all queued data. Both sockets are reset if the target is
+     * still open after {@link #HALF_CLOSED_TIMEOUT}.
+     */
     private void afterQueuedData(Runnable action) {
         if (!target.isActive()) {
             return;

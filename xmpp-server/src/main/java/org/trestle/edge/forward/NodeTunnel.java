@@ -7,14 +7,17 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.edge.protocol.ControlMessage;
 import org.trestle.edge.protocol.EdgePolicy;
 
-/** One node as the edge sees it: its control link, if it is connected, and its clients. Confined to the event loop. */
+/**
+ * The edge's state for one cluster node: the node's control connection, if it is connected, and the clients that are
+ * forwarded to it. Confined to the event loop.
+ */
 final class NodeTunnel {
     private final String id;
     private final String name;
     private final String fingerprint;
     private final long seed;
 
-    /** The data connection of each client. */
+    /** Maps each client's socket to the node's data connection that carries this client's bytes. */
     private final Map<Channel, Channel> pairs = new HashMap<>();
 
     private @Nullable Channel link;
@@ -42,7 +45,10 @@ final class NodeTunnel {
         return fingerprint;
     }
 
-    /** Replaces the control link. The clients of the previous link stay connected. */
+    /**
+     * Makes {@code next} the node's control connection and closes the previous one. Clients that are already forwarded
+     * to the node stay connected.
+     */
     void attach(Channel next) {
         Channel previous = link;
         link = next;
@@ -52,7 +58,10 @@ final class NodeTunnel {
         }
     }
 
-    /** Forgets the link if it is the current one, and returns whether it was. */
+    /**
+     * Records that a control connection has closed. Returns false, and changes nothing, if it is not the node's current
+     * control connection.
+     */
     boolean detach(Channel closed) {
         if (!closed.equals(link)) {
             return false;
@@ -105,8 +114,8 @@ final class NodeTunnel {
     }
 
     /**
-     * Returns the node's rendezvous hash for a client. The only property of the node that it uses is the name, so all
-     * edges choose the same node for a client.
+     * Returns this node's score for a client in rendezvous hashing; the node with the highest score gets the client.
+     * The score depends only on the client and the node's name, so all edges choose the same node.
      */
     long score(long clientHash) {
         return mix(seed ^ mix(clientHash));
@@ -128,7 +137,10 @@ final class NodeTunnel {
         return pairs.size();
     }
 
-    /** Closes the link, and resets all clients so that they reconnect at once. */
+    /**
+     * Closes the node's control connection, and closes its clients' connections with a TCP reset so that they reconnect
+     * at once.
+     */
     void close() {
         if (link != null) {
             link.close();

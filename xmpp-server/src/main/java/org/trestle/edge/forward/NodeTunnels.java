@@ -24,9 +24,12 @@ import org.trestle.edge.protocol.EdgePolicy;
 import org.trestle.edge.protocol.PublicPort;
 import org.trestle.edge.protocol.TunnelTicket;
 
-/** Tracks the connected nodes, the policy that they have sent, and the tickets that wait for them. Confined to the event loop. */
+/**
+ * Tracks the cluster nodes that are connected to this edge, the settings ({@link EdgePolicy}) that they have sent, and
+ * the clients that are waiting for a node to open a data connection. Confined to the event loop.
+ */
 final class NodeTunnels {
-    /** The number of ticks after which a silent node is lost. */
+    /** The number of timer ticks without a heartbeat after which the edge considers a node lost. */
     static final int TICKS_PER_TIMEOUT = 12;
 
     private static final Logger log = LoggerFactory.getLogger(NodeTunnels.class);
@@ -46,7 +49,10 @@ final class NodeTunnels {
     private final Map<TunnelTicket, Waiting> tickets = new HashMap<>();
     private EdgePolicy policy = EdgePolicy.NONE;
 
-    /** The certificate of the cluster that sent {@link #policy}; null if there is no policy. */
+    /**
+     * The certificate fingerprint of the cluster that sent the edge's current settings ({@link #policy}); null if no
+     * settings have been received.
+     */
     private @Nullable String policyOwner;
 
     private record Waiting(NodeTunnel node, PendingClient client, Future<?> expiry) {}
@@ -67,7 +73,10 @@ final class NodeTunnels {
         return !policy.draining() && servingMembers().findAny().isPresent();
     }
 
-    /** Returns whether the node has the cluster's key but is not a member of the cluster that this edge serves. */
+    /**
+     * Returns whether the node is missing from the member list of the cluster that this edge serves. Such a node can
+     * still authenticate, for example if it has left the cluster but kept the cluster's key.
+     */
     boolean isForeign(NodeTunnel node) {
         return policyOwner != null && !policy.members().contains(node.id());
     }
@@ -96,8 +105,8 @@ final class NodeTunnels {
             return;
         }
         log.info("the control link of node {} has closed", node.name());
-        // The disconnected node may have sent an outdated policy that it can no longer correct, so apply the policy of
-        // a member that still accepts clients.
+        // Apply the settings last sent by a member that still accepts clients. The current settings may be outdated
+        // ones from the disconnected node, which can no longer correct them.
         servingMembers().findFirst().ifPresent(other -> {
             EdgePolicy current = other.policy();
             if (current != null) {
@@ -118,12 +127,13 @@ final class NodeTunnels {
     }
 
     /**
-     * Applies a policy that a node has sent. Each node sends every change, so the edge converges on the current policy.
+     * Applies the edge settings that a node has sent. Every node sends each change, so the edge converges on the
+     * cluster's current settings.
      *
-     * <p>A node that has left the cluster, or a cluster that was restored from a backup, still has the cluster's key
-     * and can connect. The policy of such a foreign node is applied only if no current member accepts clients, or if it
-     * lists more members than the current policy. The edge thus serves one cluster at a time, and clients are never
-     * split between two.
+     * <p>A node that is not in the current member list can still connect if it has the cluster's key. It may have left
+     * the cluster, or belong to a cluster that was restored from a backup. Its settings are applied only if no current
+     * member accepts clients, or if they list more members than the current settings. The edge thus serves one cluster
+     * at a time, and clients are never split between two.
      */
     void configure(NodeTunnel node, EdgePolicy received) {
         node.policy(received);
@@ -172,8 +182,9 @@ final class NodeTunnels {
     }
 
     /**
-     * Returns the node for a client, or null if there is none. HTTP clients are hashed by their address alone, because all
-     * connections of a BOSH session must reach the same node. A node whose heartbeat is overdue is the last choice.
+     * Selects the node to which a client is forwarded, by hashing the client's address, or returns null if no node is
+     * available. For HTTP clients the hash omits the source port, because all connections of a BOSH session must reach
+     * the same node. A node whose heartbeat is overdue is the last choice.
      */
     @Nullable
     NodeTunnel choose(InetSocketAddress client, PublicPort port, Set<NodeTunnel> excluded) {
@@ -186,7 +197,10 @@ final class NodeTunnels {
                 .orElse(null);
     }
 
-    /** Asks a node to dial a data connection. If it does not do so in time, the client tries the next node. */
+    /**
+     * Asks a node to open a data connection to the edge for a waiting client. If the node does not do so in time, the
+     * edge offers the client to the next node.
+     */
     void request(
             NodeTunnel node,
             PendingClient waiting,
@@ -200,7 +214,10 @@ final class NodeTunnels {
         node.send(new ControlMessage.Open(ticket, port, client, server));
     }
 
-    /** Cancels a ticket if it was issued to this node, and offers its client to the next node. */
+    /**
+     * Withdraws the request that asked {@code node} to open a data connection, and offers the waiting client to the
+     * next node. The ticket identifies the request. Does nothing if it is unknown or belongs to another node.
+     */
     void retryElsewhere(NodeTunnel node, TunnelTicket ticket) {
         Waiting waiting = tickets.get(ticket);
         if (waiting != null && waiting.node().equals(node)) {
@@ -210,7 +227,10 @@ final class NodeTunnels {
         }
     }
 
-    /** Connects a data connection to its client. Returns false if the ticket is unknown, used or expired. */
+    /**
+     * Starts forwarding between a node's new data connection and the waiting client that the single-use ticket
+     * identifies. Returns false if the ticket is unknown, already used or expired.
+     */
     boolean redeem(TunnelTicket ticket, SocketChannel data) {
         Waiting waiting = tickets.remove(ticket);
         if (waiting == null) {

@@ -14,13 +14,17 @@ import org.trestle.edge.protocol.TunnelTicket;
 import org.trestle.net.Dialer;
 
 /**
- * Connects to other XMPP servers for the nodes, and joins each such connection with the data connection that its node then
- * dials. The node has checked the address against the cluster's settings. Confined to the event loop.
+ * Opens server-to-server connections on behalf of the cluster's nodes. Once the edge has connected to the remote XMPP
+ * server, the node opens a data connection to the edge, and the edge forwards bytes between the two. The node has
+ * already checked the remote address against the cluster's settings. Confined to the event loop.
  */
 final class OutboundTunnels {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(8);
 
-    /** The maximum number of connections that are being opened or wait for their data connection. */
+    /**
+     * The maximum number of outbound server-to-server connections that are still connecting, or are waiting for the
+     * node to open the matching data connection.
+     */
     private static final int MAX_PENDING = 1_000;
 
     private record Waiting(NodeTunnel node, SocketChannel server, Future<?> expiry) {}
@@ -49,7 +53,8 @@ final class OutboundTunnels {
             node.send(new ControlMessage.Connected(ticket, "the edge has too many connections"));
             return;
         }
-        // The peer should see the address at which it reaches this edge.
+        // Connect from the edge's outer address if the address families match, so that the remote server sees the same
+        // address that it uses to reach this edge.
         boolean fromOuter = settings.outer().getAddress().length
                 == request.server().getAddress().getAddress().length;
         connecting++;
@@ -74,7 +79,10 @@ final class OutboundTunnels {
                 });
     }
 
-    /** Joins a data connection with its server. Returns false if the ticket is unknown, used or expired. */
+    /**
+     * Starts forwarding between a node's new data connection and the remote server connection that the single-use
+     * ticket identifies. Returns false if the ticket is unknown, already used or expired.
+     */
     boolean redeem(TunnelTicket ticket, SocketChannel data) {
         Waiting waiting = tickets.remove(ticket);
         if (waiting == null) {

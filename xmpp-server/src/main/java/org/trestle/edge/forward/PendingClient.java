@@ -26,7 +26,10 @@ import org.trestle.net.peer.ProxyProtocol;
 
 /** A client connection from its acceptance until it is forwarded to a node, passed to the relay or refused. */
 final class PendingClient extends ChannelInboundHandlerAdapter {
-    /** The time within which a client must send enough to be routed, and be forwarded. */
+    /**
+     * The time limit from accepting a client until it is forwarded. Within this time, the client must send enough bytes
+     * for the edge to select a destination.
+     */
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     /**
@@ -62,8 +65,8 @@ final class PendingClient extends ChannelInboundHandlerAdapter {
             ForwarderJournal journal) {}
 
     /**
-     * Releases the connection's admission ticket when the connection closes. It is a separate object because the
-     * connection stays open after this handler has been removed.
+     * Stops counting the connection against the edge's connection limits when it closes. This listener is a separate
+     * object because the connection outlives the {@code PendingClient} handler.
      */
     private static final class AdmissionSlot implements ChannelFutureListener {
         Admission.Ticket ticket;
@@ -125,7 +128,10 @@ final class PendingClient extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Returns whether the header is complete and the client that it names is admitted. */
+    /**
+     * Reads the PROXY protocol header, and applies the connection limits to the client address in it. Returns true if
+     * the header is complete and valid and the client is within the limits.
+     */
     private boolean readProxyHeader() {
         ProxyProtocol.Result result = edge.settings().proxies().read(received, ConnectionPeer.of(channel));
         if (!(result instanceof ProxyProtocol.Identified identified)) {
@@ -170,7 +176,10 @@ final class PendingClient extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Asks the best node that has not been tried to dial a data connection. */
+    /**
+     * Selects a node that has not yet been tried for this client, and asks it to open a data connection. Refuses the
+     * client if no node is left.
+     */
     void requestNode() {
         if (!channel.isActive()) {
             return;
@@ -205,8 +214,9 @@ final class PendingClient extends ChannelInboundHandlerAdapter {
     }
 
     private void passToRelay() {
-        // Release the admission ticket now. The relay has its own limits, and after the handover the close listener
-        // would run on the relay's event loop, which must not touch the forwarder's state.
+        // Stop counting the connection against the forwarder's limits now, because the TURN relay has its own limits.
+        // The close listener cannot do it later: it would run on the relay's event loop, which must not touch the
+        // forwarder's state.
         channel.closeFuture().removeListener(slot);
         slot.ticket.release();
         timeout.cancel(false);

@@ -5,19 +5,22 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Limits the memory for data that receivers have not read yet. At the limit, the pair that has been stalled longest is reset.
- * Confined to the event loop.
+ * Limits the memory for forwarded data that is queued because its receiver reads too slowly. At the limit, the
+ * forwarded connection that has been stalled longest is reset. Confined to the event loop.
  */
 final class QueuedDataBudget {
     private final long maxBuffers;
     private final Runnable onShed;
 
-    /** The number of queued buffers of each stalled direction, in the order in which they stalled. */
+    /**
+     * The number of queued buffers for each forwarding direction whose receiver is not reading, with the longest
+     * stalled direction first.
+     */
     private final Map<Direction, Integer> stalled = new LinkedHashMap<>();
 
     private long buffers;
 
-    /** One direction of a pair of sockets. */
+    /** One direction of a forwarded connection: from the client to the node, or from the node to the client. */
     interface Direction {
         /** Resets both sockets. */
         void abort();
@@ -42,7 +45,10 @@ final class QueuedDataBudget {
         }
     }
 
-    /** Releases one buffer. Returns whether it was the last one of this direction. */
+    /**
+     * Records that one queued buffer of this forwarding direction has been written. Returns true if that was its last
+     * queued buffer, so that reading can resume.
+     */
     boolean release(Direction direction) {
         if (!stalled.containsKey(direction)) {
             return false;

@@ -16,9 +16,16 @@ import org.trestle.net.Admission;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.port.ClientHello;
 
-/** Tells control links from data connections by their first byte, and redeems the ticket of a data connection. */
+/**
+ * Classifies a node's connection to the edge by its first byte: a control connection starts with TLS, and a data
+ * connection starts with a single-use ticket. A data connection is then joined to the waiting connection that the
+ * ticket identifies.
+ */
 final class TunnelPortDetector extends ByteToMessageDecoder {
-    /** The time within which a connection must present its ticket or authenticate. */
+    /**
+     * The time within which a node's connection must identify itself: a data connection with its single-use ticket, and
+     * a control connection by authenticating.
+     */
     static final Duration TIMEOUT = Duration.ofSeconds(10);
 
     private final SocketChannel channel;
@@ -84,7 +91,7 @@ final class TunnelPortDetector extends ByteToMessageDecoder {
     }
 
     @Override
-    @SuppressWarnings("deprecation") // This method is the handler for inbound errors.
+    @SuppressWarnings("deprecation") // netty still reports inbound errors through this method
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
         ControlLinkHandler.failed(context, cause);
     }

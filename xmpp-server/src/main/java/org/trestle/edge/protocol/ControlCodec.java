@@ -36,7 +36,10 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
     /** The maximum frame from an edge. */
     public static final int MAX_EDGE_FRAME_BYTES = 512 * 1024;
 
-    /** The maximum frame from a node, which allows for a policy with 250,000 revocations. */
+    /**
+     * The maximum size of a frame from a node, in bytes. It is large enough for edge settings that contain 250,000 TURN
+     * credential revocations.
+     */
     public static final int MAX_NODE_FRAME_BYTES = 8 * 1024 * 1024;
 
     private static final int ENROLL = 1;

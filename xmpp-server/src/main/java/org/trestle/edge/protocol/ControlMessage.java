@@ -2,12 +2,21 @@ package org.trestle.edge.protocol;
 
 import java.net.InetSocketAddress;
 
-/** A message on a control link. Each constant states its direction. */
+/**
+ * A message on the control connection between a node and an edge. The comment of each message type states which side
+ * sends it.
+ */
 public sealed interface ControlMessage {
-    /** The version of the protocol. It changes only if a peer can no longer ignore an addition. */
+    /**
+     * The version of the protocol between nodes and edges. It is incremented only for changes that an older peer cannot
+     * safely ignore.
+     */
     int VERSION = 1;
 
-    /** From the node, instead of {@link Hello}: asks the edge to pin the certificate of this connection. */
+    /**
+     * Sent by a node instead of {@link Hello} to enroll the edge. It asks the edge to trust the certificate of this
+     * connection from now on, and proves its right to do so with the enrollment token's secret.
+     */
     record Enroll(int version, String secret) implements ControlMessage {
         @Override
         public String toString() {
@@ -16,10 +25,11 @@ public sealed interface ControlMessage {
     }
 
     /**
-     * From the node, as its first message.
+     * Sent by a node as its first message to the edge.
      *
      * @param id the node's ID in its cluster
-     * @param instance identifies this run of the node's link, so that the edge can tell a redial from a restart
+     * @param instance an ID that stays the same when the node reconnects and changes when it restarts, so that the edge
+     *     can tell the two apart
      * @param name the node's display name
      */
     record Hello(int version, String id, String instance, String name) implements ControlMessage {}
@@ -39,7 +49,7 @@ public sealed interface ControlMessage {
     record Heartbeat(long stamp, boolean accepting) implements ControlMessage {}
 
     /**
-     * From the edge.
+     * The edge's reply to a node's {@link Heartbeat}.
      *
      * @param clockMillis the edge's wall clock
      * @param relaying whether the edge's TURN relay is running
@@ -47,7 +57,7 @@ public sealed interface ControlMessage {
      */
     record HeartbeatReply(long stamp, long clockMillis, boolean relaying, boolean foreign) implements ControlMessage {}
 
-    /** From the node, after {@link Welcome} and after each change. */
+    /** Sent by a node to give the edge its settings, after {@link Welcome} and again whenever the settings change. */
     record Configure(EdgePolicy policy) implements ControlMessage {}
 
     /**
@@ -58,25 +68,32 @@ public sealed interface ControlMessage {
     record Open(TunnelTicket ticket, PublicPort port, InetSocketAddress client, InetSocketAddress server)
             implements ControlMessage {}
 
-    /** From the node: it will not dial, so the edge tries the next node. */
+    /**
+     * Sent by a node to decline an {@link Open} request for a data connection. The edge then offers the client to the
+     * next node.
+     */
     record Decline(TunnelTicket ticket) implements ControlMessage {}
 
     /** From the node: asks the edge to connect to another XMPP server. The edge replies with {@link Connected}. */
     record Connect(TunnelTicket ticket, InetSocketAddress server) implements ControlMessage {}
 
     /**
-     * From the edge: the result of {@link Connect}. After a success, the node dials a data connection with the ticket.
+     * The edge's reply to {@link Connect}. If the edge has reached the remote server, the node then opens a data
+     * connection and presents the ticket on it, which identifies the request.
      *
-     * @param failure why the edge has not connected; empty if it has
+     * @param failure why the edge could not connect; empty on success
      */
     record Connected(TunnelTicket ticket, String failure) implements ControlMessage {}
 
-    /** From the node. The edge replies with {@link Status}, in the order of the requests. */
+    /** Sent by a node to request the edge's status. The edge answers each request with a {@link Status}, in order. */
     record StatusRequest(boolean withLog) implements ControlMessage {}
 
-    /** From the edge. */
+    /** The edge's reply to a {@link StatusRequest}. */
     record Status(EdgeReport report) implements ControlMessage {}
 
-    /** From the node: the edge was removed, and must discard its keys, clients and allocations. */
+    /**
+     * Sent by a node when the edge has been removed from the cluster. The edge must discard its TURN keys, disconnect
+     * its clients and end its allocations.
+     */
     record Revoke() implements ControlMessage {}
 }

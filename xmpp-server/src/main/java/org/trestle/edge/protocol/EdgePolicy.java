@@ -8,15 +8,19 @@ import org.trestle.turn.credentials.CredentialSnapshot;
  *
  * @param members the IDs of the nodes of the cluster
  * @param draining whether the edge refuses new clients and allocations
- * @param names the published host names, in lower-case ASCII, and IP addresses
- * @param credentials the TURN keys that were derived for this edge, and the revocations by pseudonym; no static users
- * @param federating whether federation is enabled, which implies that all nodes know {@link PublicPort#SERVER}
+ * @param names the host names, in lower-case ASCII, and the IP addresses that the operator has published through this
+ *     edge
+ * @param credentials the TURN shared keys that were derived for this edge, and the revocations, in which pseudonyms
+ *     replace the users' JIDs; there are no static users
+ * @param federating whether server-to-server federation is enabled; if so, all nodes run a release that supports
+ *     {@link PublicPort#SERVER}
  */
 public record EdgePolicy(
         Set<String> members, boolean draining, Set<String> names, CredentialSnapshot credentials, boolean federating) {
     /**
-     * The account that nodes use for their test allocations, which the edge does not count as outside traffic. It
-     * cannot collide with a user's account, because the pseudonyms that identify users on an edge are longer.
+     * The TURN account that nodes use for test allocations on the edge's relay. The edge does not count these as
+     * traffic from outside. The name cannot collide with a user's, because users appear on an edge under pseudonyms,
+     * which are longer.
      */
     public static final String PROBE_ACCOUNT = "probe";
 

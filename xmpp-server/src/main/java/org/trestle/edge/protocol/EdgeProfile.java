@@ -6,12 +6,13 @@ import java.time.Duration;
 import org.trestle.node.config.HostName;
 
 /**
- * The configuration of an edge, as far as the nodes need it. A port is 0 if it is disabled.
+ * The parts of an edge's configuration that the nodes need to know. A port is 0 if it is disabled.
  *
  * @param publicAddress the address at which outside clients reach the edge
  * @param turnName the host name for TURN over TLS; empty if there is none
- * @param timeoutMillis the time after which both ends consider a silent control link lost
- * @param serverPort the port for other XMPP servers; an edge connects to other servers only if it has this port
+ * @param timeoutMillis the time after which both the edge and the node consider a silent control connection lost
+ * @param serverPort the server-to-server port; if it is disabled, the edge also opens no connections to other XMPP
+ *     servers
  */
 public record EdgeProfile(
         InetAddress publicAddress,
@@ -25,7 +26,10 @@ public record EdgeProfile(
         int lastRelayPort,
         int timeoutMillis,
         int serverPort) {
-    /** The bounds of the timeout. */
+    /**
+     * The allowed range of the timeout after which a silent control connection between node and edge is considered
+     * lost.
+     */
     public static final Duration MIN_TIMEOUT = Duration.ofMillis(300);
 
     public static final Duration MAX_TIMEOUT = Duration.ofMinutes(5);

@@ -5,11 +5,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state of an edge, for {@code edge status} and the doctor. The edge is not trusted, so its texts are only displayed.
+ * The status report of an edge, for the commands {@code edge status} and {@code doctor}. The edge is not trusted, so
+ * nodes only display the texts in the report.
  *
- * @param arrivals the clients of each port, labelled with {@link PublicPort#label}
- * @param unpublished the most recent server names that were refused because they are not published
- * @param tunnelRefusals the most recent refusals on the tunnel port, labelled with the cause
+ * @param arrivals the client connections on each port, labelled with {@link PublicPort#label}
+ * @param unpublished the most recent SNI names that were refused because the operator has not published them through
+ *     the edge
+ * @param tunnelRefusals the most recent refused connections on the port for nodes, labelled with the cause
  * @param counters the totals since the edge started, by event
  * @param log the latest lines of the edge's log, if they were requested
  */
@@ -38,11 +40,12 @@ public record EdgeReport(
     public record RelayRefusals(Activity activity, String detail) {}
 
     /**
-     * The state of the TURN relay.
+     * The state of the edge's TURN relay.
      *
      * @param allocations the current allocations by the client's transport
-     * @param keyEpochs the epochs of the valid keys
-     * @param sightings the outside traffic, labelled with one of the constants below
+     * @param keyEpochs the epochs (sequence numbers) of the shared keys that the relay accepts
+     * @param sightings the traffic that has reached the relay from outside, labelled {@link #UDP_CLIENTS},
+     *     {@link #TCP_CLIENTS} or {@link #PEERS}
      * @param certificateProblem why browsers reject the relay's certificate; empty if no reason is known
      */
     public record RelayState(
@@ -57,13 +60,13 @@ public record EdgeReport(
         public static final RelayState STOPPED =
                 new RelayState(false, Map.of(), 0, 0, List.of(), List.of(), "", List.of());
 
-        /** Allocations of outside clients over UDP. */
+        /** The label for allocations that outside clients have created over UDP. */
         public static final String UDP_CLIENTS = "udp-clients";
 
-        /** Allocations of outside clients over the other transports. */
+        /** The label for allocations that outside clients have created over TCP, TLS or DTLS. */
         public static final String TCP_CLIENTS = "tcp-clients";
 
-        /** Packets from outside peers to the relay ports. */
+        /** The label for packets that outside peers have sent to the relay ports. */
         public static final String PEERS = "peers";
 
         public @Nullable Activity sighting(String label) {

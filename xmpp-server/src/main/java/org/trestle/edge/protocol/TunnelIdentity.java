@@ -60,8 +60,9 @@ public record TunnelIdentity(PrivateKey key, X509Certificate certificate) {
     }
 
     /**
-     * Returns the edge's TLS context. The handshake only proves that the node holds the key of its certificate. The edge compares
-     * the fingerprint when the first message arrives, so that it can enroll a new cluster and state the cause of a refusal.
+     * Returns the edge's TLS context for connections from nodes. The handshake accepts any client certificate, and only
+     * proves that the node has the matching key. The edge checks the fingerprint later, when the first message arrives.
+     * This lets it enroll a new cluster, and tell a refused node the reason.
      */
     public SslContext serverContext() throws SSLException {
         return SslContextBuilder.forServer(key, certificate)

@@ -5,22 +5,30 @@ import io.netty.buffer.Unpooled;
 import java.security.SecureRandom;
 import java.time.Duration;
 
-/** A random single-use value that connects a node's data connection with a waiting client. */
+/**
+ * A random single-use value that identifies a waiting connection on the edge. A node presents it at the start of a data
+ * connection, so that the edge can join the two.
+ */
 public record TunnelTicket(long high, long low) {
     /** The first byte of a data connection. A control link begins with a TLS record instead. */
     public static final int MARKER = 0x01;
 
-    /** The length of the marker and the ticket. */
+    /** The length in bytes of the preamble of a data connection: one marker byte and the 16-byte ticket. */
     public static final int PREAMBLE_BYTES = 17;
 
-    /** The time within which the node must present a ticket. */
+    /**
+     * The time within which a node must open the requested data connection to the edge and present the ticket on it.
+     */
     public static final Duration LIFETIME = Duration.ofSeconds(2);
 
     public static TunnelTicket create(SecureRandom random) {
         return new TunnelTicket(random.nextLong(), random.nextLong());
     }
 
-    /** Consumes a complete preamble. */
+    /**
+     * Reads the ticket from the first bytes of a data connection. The buffer must contain all {@link #PREAMBLE_BYTES}
+     * bytes.
+     */
     public static TunnelTicket read(ByteBuf preamble) {
         preamble.skipBytes(1);
         return new TunnelTicket(preamble.readLong(), preamble.readLong());

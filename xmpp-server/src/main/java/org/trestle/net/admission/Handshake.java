@@ -7,7 +7,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ScheduledExecutorService;
 import org.jspecify.annotations.Nullable;
 
-/** One login on its way through a {@link HandshakeGate}: TLS, SASL, and binding or resumption. Thread-safe. */
+/**
+ * The admission state of one login, which covers TLS, SASL, and resource binding or resumption. A {@link HandshakeGate}
+ * limits how many logins run at once. Thread-safe.
+ */
 public final class Handshake {
     private static final AttributeKey<Handshake> ATTACHED = AttributeKey.valueOf(Handshake.class, "attached");
 
@@ -20,7 +23,10 @@ public final class Handshake {
 
     final CompletableFuture<Boolean> admitted = new CompletableFuture<>();
 
-    /** When the handshake entered its queue or took its slot. Guarded by the lock of the gate. */
+    /**
+     * The time at which this login entered the waiting queue or, once admitted, was allowed to start. Guarded by the
+     * lock of its {@link HandshakeGate}.
+     */
     long since;
 
     private final HandshakeGate gate;
@@ -40,8 +46,9 @@ public final class Handshake {
     }
 
     /**
-     * Keeps this handshake's slot from expiring until {@code work}, such as a key derivation or a commit, has
-     * completed.
+     * Tells the {@link HandshakeGate} that this login is waiting for the node's own {@code work}, such as a key
+     * derivation or a commit. The login's slot, its place among the concurrent logins, does not expire until the work
+     * has completed.
      */
     public void awaits(CompletionStage<?> work) {
         if (!work.toCompletableFuture().isDone()) {
@@ -49,17 +56,23 @@ public final class Handshake {
         }
     }
 
-    /** Reports that the client has its session, and releases the slot. */
+    /** Reports that the client has its session, and frees this login's slot so that another login can start. */
     public void succeed() {
         gate.succeeded(this);
     }
 
-    /** Releases the slot or the place in the queue. Further calls have no effect. */
+    /**
+     * Ends this login's admission: frees its slot among the concurrent logins, or removes it from the waiting queue.
+     * Further calls have no effect.
+     */
     public void finish() {
         gate.finish(this);
     }
 
-    /** Keeps this handshake with a connection whose TLS has been admitted, so that its login is not queued a second time. */
+    /**
+     * Stores this admitted handshake on the channel. The login that follows TLS can then continue with it, instead of
+     * waiting for admission a second time.
+     */
     public void attachTo(Channel channel) {
         channel.attr(ATTACHED).set(this);
         channel.closeFuture().addListener(closed -> {

@@ -29,21 +29,21 @@ import org.trestle.cluster.budget.Resource;
 import org.trestle.net.peer.ConnectionPeer;
 
 /**
- * Admits a bounded number of login handshakes at a time, queues a bounded number, and refuses the rest before any
- * expensive work is done. An admitted handshake is never interrupted. Thread-safe.
+ * Limits how many logins (TLS, SASL and resource binding) run at once. Further logins wait in bounded queues, and the
+ * rest are refused before any expensive work is done. An admitted login is never interrupted. Thread-safe.
  *
- * <p>Two limits pace the admissions. First, only a few handshakes start per event loop iteration, so established
- * connections and admitted handshakes are served first when the processors are the bottleneck. Second, each handshake
- * in progress occupies one of a fixed number of slots, which bounds the load when the bottleneck is elsewhere, such as
- * in key derivation or the replicated log. A slot {@linkplain SlotLease expires} while the node waits for the peer, so
- * slow peers cannot hold the slots.
+ * <p>There are two limits. First, only a few logins start per event loop iteration. When the CPU is the bottleneck,
+ * established connections and admitted logins are therefore served first. Second, each login in progress occupies one
+ * of a fixed number of slots. This bounds the load when the bottleneck is elsewhere, such as in key derivation or the
+ * replicated log. A slot {@linkplain SlotLease expires} if the node waits too long for the client, so slow clients
+ * cannot occupy all slots.
  */
 public final class HandshakeGate {
     private static final long SWEEP_MILLIS = 50;
 
     /**
-     * The rotation that determines which queue is served first. The less preferred queues also appear in it, so they
-     * cannot starve.
+     * The repeating order in which the queues of waiting logins get the first claim on a free slot. Higher priorities
+     * appear more often, but every priority appears, so that none can starve.
      */
     private static final List<Preference> ROTATION = List.of(
             Preference.RESERVED,
@@ -66,13 +66,22 @@ public final class HandshakeGate {
 
     private final SlotLease lease;
 
-    /** The handshakes that hold a slot while the node waits for their peer, oldest first. These slots can expire. */
+    /**
+     * The admitted logins that are waiting for input from their client, oldest first. If the client is too slow, such a
+     * login's slot expires and is given to a queued login.
+     */
     private final Set<Handshake> leased = new LinkedHashSet<>();
 
-    /** The number of slots whose handshakes wait for work of the node itself. These slots do not expire. */
+    /**
+     * The number of admitted logins that are waiting for the node's own work, such as a key derivation, rather than for
+     * their client. Their slots do not expire.
+     */
     private int working;
 
-    /** The number of handshakes whose event loop has not completed an iteration since they were admitted. */
+    /**
+     * The number of logins that were admitted so recently that their event loop has not completed an iteration since.
+     * Limiting this number keeps new logins from crowding out established connections.
+     */
     private int starting;
 
     private int queued;
@@ -112,7 +121,9 @@ public final class HandshakeGate {
         return pending;
     }
 
-    /** Passes the client of each handshake to {@code listener}, which runs on event loops and must not block. */
+    /**
+     * Registers a listener that is told the client of each login handshake. It runs on event loops and must not block.
+     */
     public void observe(Consumer<ConnectionPeer> listener) {
         observer = listener;
     }
@@ -122,8 +133,8 @@ public final class HandshakeGate {
     }
 
     /**
-     * Gives handshakes from this address priority for a while. A resumable session from the address has lost its
-     * connection, so its client is likely to reconnect.
+     * Gives logins from this address priority for a while. Call this when a resumable session from the address has lost
+     * its connection, because its client is likely to reconnect.
      */
     public void expectReturn(InetSocketAddress peer) {
         returning.add(AddressKey.of(peer));
@@ -138,10 +149,10 @@ public final class HandshakeGate {
     }
 
     /**
-     * Returns true, and counts a refusal, if a handshake from this address would be refused.
+     * Returns true, and counts a refusal, if a login from this address would be refused because its queue is full.
      *
-     * @param ahead the number of connections that are already accepted and are expected to request a slot first, as new
-     *     logins
+     * @param ahead the number of already accepted connections that are expected to enter the queue for new logins
+     *     before this one
      */
     public boolean refuses(ConnectionPeer peer, boolean tlsCompleted, int ahead) {
         synchronized (lock) {
@@ -161,10 +172,12 @@ public final class HandshakeGate {
     }
 
     /**
-     * Requests a slot. The caller must wait for {@link Handshake#admitted} and must call {@link Handshake#finish}.
+     * Requests permission to start a login. The caller must wait for {@link Handshake#admitted} and must call
+     * {@link Handshake#finish}.
      *
      * @param loop the connection's event loop, on which this must be called
-     * @param tlsCompleted whether the client has completed TLS, so that a refusal would waste that work
+     * @param tlsCompleted whether the client has completed TLS. Such a login gets priority, because a refusal would
+     *     waste the work spent on TLS.
      */
     public Handshake begin(ConnectionPeer peer, ScheduledExecutorService loop, boolean tlsCompleted) {
         observer.accept(peer);
@@ -232,7 +245,8 @@ public final class HandshakeGate {
     }
 
     private void start(Handshake handshake) {
-        // Unlike a plain task, a scheduled one runs only after the loop has polled its connections again.
+        // Detect the end of this event loop iteration with a scheduled task. Unlike a plain task, it runs only after
+        // the loop has polled its connections again.
         handshake.loop.schedule(this::turnCompleted, 0, TimeUnit.NANOSECONDS);
         handshake.admitted.complete(true);
     }
@@ -315,7 +329,10 @@ public final class HandshakeGate {
         loop.schedule(() -> sweep(loop), SWEEP_MILLIS, TimeUnit.MILLISECONDS);
     }
 
-    /** Runs while handshakes are queued: reassigns expired slots, and refuses the handshakes that have waited too long. */
+    /**
+     * Runs periodically while logins are queued. It gives the slots of logins with slow clients to queued logins, and
+     * refuses the logins that have been queued too long.
+     */
     private void sweep(ScheduledExecutorService loop) {
         admitWaiting();
         List<Handshake> late = new ArrayList<>();
@@ -342,7 +359,7 @@ public final class HandshakeGate {
         try {
             handshake.loop.execute(task);
         } catch (RejectedExecutionException stopping) {
-            // The node is stopping, and the loop closes its connections.
+            // The task can be dropped: the node is stopping, and the event loop closes its connections anyway.
         }
     }
 

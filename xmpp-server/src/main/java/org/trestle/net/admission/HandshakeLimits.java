@@ -4,12 +4,12 @@ import java.time.Duration;
 import org.trestle.cluster.budget.NodeMemory;
 
 /**
- * The limits of a {@link HandshakeGate}.
+ * The limits on concurrent logins that a {@link HandshakeGate} enforces.
  *
- * @param slots handshakes that may be in progress at once
- * @param perTurn handshakes that may start before the event loops have served their other connections again
- * @param queued handshakes of each {@link Preference} that may wait for a slot
- * @param pending connections that may be open without a session
+ * @param slots the number of logins that may be in progress at once
+ * @param perTurn the number of logins that may start before the event loops have served their other connections again
+ * @param queued the number of logins of each priority class ({@link Preference}) that may wait for a slot
+ * @param pending the number of connections that may be open without a session
  */
 public record HandshakeLimits(int slots, int perTurn, int queued, int pending) {
     /** How long a handshake may wait for a slot before it is refused. */

@@ -6,9 +6,15 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** The waiting handshakes of one {@link Preference}, in order of arrival. Guarded by the lock of the gate. */
+/**
+ * The queue of logins of one priority class ({@link Preference}) that are waiting to start, in order of arrival.
+ * Guarded by the lock of its {@link HandshakeGate}.
+ */
 final class HandshakeQueue {
-    /** Once the queue is half full, an address may have only this many entries, which leaves the other half to other addresses. */
+    /**
+     * The maximum number of queued logins per client address, which applies once the queue is half full. One address
+     * can therefore not fill the whole queue.
+     */
     private static final int FAIR_SHARE = 4;
 
     private final int capacity;

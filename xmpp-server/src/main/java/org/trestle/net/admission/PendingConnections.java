@@ -15,13 +15,14 @@ import org.trestle.cluster.budget.Resource;
 /**
  * Limits the connections that have no session yet, per address, per listener and per node. Thread-safe.
  *
- * <p>At a limit, a new connection displaces one whose handshake has stalled, or else the oldest one that has not started a handshake.
- * If all of them are making progress, the new connection is refused, because displacing one would waste the work done for it.
+ * <p>At a limit, an existing connection is closed to make room for the new one. The first choice is a connection whose
+ * login has stalled, and the second is the oldest one that has not started to log in. If all connections are making
+ * progress, the new one is refused instead, so that no login work is wasted.
  */
 public final class PendingConnections {
     /**
-     * The time for which a connection is protected from displacement after its handshake was queued or admitted, or its
-     * peer authenticated.
+     * The grace period during which a connection is not closed to make room for a new one. It starts when the
+     * connection's login is queued or admitted, and again when its peer authenticates.
      */
     public static final Duration GRACE = Duration.ofSeconds(2);
 
@@ -38,16 +39,19 @@ public final class PendingConnections {
         this.shed = Budget.observe(Resource.PENDING_CONNECTIONS, this::size, this::limit, registry);
     }
 
-    /** Returns the view of one listener, which allows each address this many unauthenticated connections. */
+    /**
+     * Creates the limiter for one listening port. It allows {@code perAddress} unauthenticated connections from each
+     * client address.
+     */
     public Listener listener(int perAddress) {
         return new Listener(perAddress);
     }
 
     /**
-     * Raises the limit on pending connections by the unused session capacity, so that a node accepts a burst of clients
-     * if it has room for their sessions.
+     * Lets the node-wide limit on connections without a session grow by the number of additional sessions that the node
+     * has capacity for. The node can then accept a burst of clients if it has room for their sessions.
      *
-     * @param unusedSessions must be thread-safe and must not block
+     * @param unusedSessions supplies that number; it must be thread-safe and must not block
      */
     public void borrow(LongSupplier unusedSessions) {
         borrowed = unusedSessions;
@@ -63,12 +67,15 @@ public final class PendingConnections {
         }
     }
 
-    /** The connections that one limit applies to. */
+    /** The connections that count against one limit: those of one address, one listener or the whole node. */
     private static final class Group {
         /** The connections that have not started a handshake, in order of arrival. */
         final Set<Connection> idle = new LinkedHashSet<>(4);
 
-        /** The connections that have started a handshake, in the order in which their grace periods end. */
+        /**
+         * The connections that have started to log in, ordered by their latest progress, oldest first. Each is
+         * protected from eviction for a grace period after that progress.
+         */
         final Set<Connection> started = new LinkedHashSet<>(4);
 
         int size() {
@@ -117,12 +124,14 @@ public final class PendingConnections {
         }
 
         /**
-         * Adds a connection, or returns null if there is no room for it.
+         * Adds a connection, closing an existing one to make room if a limit is reached. Returns null if no room can be
+         * made.
          *
-         * @param address null for a connection of a proxy, which counts against no address
-         * @param full whether the listener is at its own limit, so that one of its connections must be displaced
-         * @param reserved whether the connection may displace a handshake in progress of another address
-         * @param displace closes the new connection if it is displaced later; called on any thread
+         * @param address the client's address; null for a connection of a proxy, to which no per-address limit applies
+         * @param full whether the listener has reached its total limit, so that one of its connections must be closed
+         * @param reserved whether the client is privileged, so that even a login in progress from another address may
+         *     be closed for it
+         * @param displace closes the new connection if it has to make room later; called on any thread
          */
         public @Nullable Connection add(@Nullable String address, boolean full, boolean reserved, Runnable displace) {
             Connection connection = new Connection(this, displace);
@@ -169,7 +178,10 @@ public final class PendingConnections {
             this.displace = displace;
         }
 
-        /** Starts a new {@link #GRACE} period. A peer must not be able to trigger this repeatedly. */
+        /**
+         * Records progress of the login, which protects the connection from eviction for another {@link #GRACE} period.
+         * A peer must not be able to trigger this repeatedly.
+         */
         public void progress() {
             synchronized (lock) {
                 progressed = nanos.getAsLong();
@@ -182,7 +194,10 @@ public final class PendingConnections {
             }
         }
 
-        /** Stops counting against the address and the listener. The connection counts against the node until it is removed. */
+        /**
+         * Records that the peer has authenticated. The connection no longer counts against the per-address and
+         * per-listener limits. It still counts against the node-wide limit until {@link #remove} is called.
+         */
         public void authenticated() {
             synchronized (lock) {
                 if (leaveListener()) {
@@ -201,8 +216,9 @@ public final class PendingConnections {
         }
 
         /**
-         * Counts this connection of a proxy against another address, or against none if that is null. Returns false if the address
-         * is at its limit. Nothing is displaced, because all connections that a proxy holds for an address have a request in progress.
+         * Counts this connection from a proxy against the per-address limit of {@code client}, or against no address if
+         * {@code client} is null. Returns false if the client has reached its limit. No connection is closed to make
+         * room, because a proxy's connection counts against a client only while it carries a request of that client.
          */
         public boolean chargeTo(@Nullable String client) {
             synchronized (lock) {

@@ -7,8 +7,9 @@ import java.util.Map;
 import java.util.function.LongSupplier;
 
 /**
- * The addresses from which a resumable session has recently lost its connection. A client reveals that it wants to resume only after
- * TLS and SASL, so its address is the only earlier hint. Thread-safe.
+ * The client addresses of resumable sessions that have recently lost their connection. Logins from these addresses get
+ * priority. The address is the only early sign of a resumption, because a client asks to resume only after TLS and
+ * SASL. Thread-safe.
  */
 final class ReturningAddresses {
     private static final long RETENTION_NANOS = Duration.ofMinutes(1).toNanos();

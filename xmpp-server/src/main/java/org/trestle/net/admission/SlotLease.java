@@ -3,10 +3,12 @@ package org.trestle.net.admission;
 import java.time.Duration;
 
 /**
- * Decides how long a handshake keeps its slot while the node waits for the peer: twice as long as the fastest recent
- * login took, within fixed bounds. If even the fastest login is slow, the host or the network is saturated, and the
- * longer lease avoids admitting more handshakes, which would make all of them time out. Slow peers cannot lengthen the
- * lease while other clients are fast. Guarded by the lock of the gate.
+ * Decides how long a login may occupy one of the limited slots for concurrent logins while the node waits for the
+ * client. This lease is twice the duration of the fastest recent login, within fixed bounds.
+ *
+ * <p>If even the fastest login is slow, the host or the network is saturated. The longer lease then keeps further
+ * logins from starting, which would make all of them time out. Slow clients cannot lengthen the lease as long as other
+ * clients are fast. Guarded by the lock of the {@link HandshakeGate}.
  */
 final class SlotLease {
     static final Duration MIN = Duration.ofMillis(250);

@@ -3,7 +3,10 @@ package org.trestle.net.admission;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 
-/** The answer to a ClientHello that the node has no capacity for. It needs no cryptography. */
+/**
+ * The TLS alert that refuses a ClientHello when the node has no capacity for another handshake. Sending it needs no
+ * cryptography.
+ */
 public final class TlsRefusal {
     /** The first byte of a TLS handshake record (RFC 8446 5.1). */
     public static final byte HANDSHAKE_RECORD = 0x16;

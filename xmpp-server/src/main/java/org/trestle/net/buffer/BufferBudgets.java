@@ -6,11 +6,12 @@ import org.trestle.cluster.budget.NodeMemory;
 import org.trestle.cluster.budget.Resource;
 
 /**
- * The node-wide budgets that all client, component and HTTP ports share.
+ * The node-wide memory and connection limits that all client, component and HTTP ports share.
  *
- * @param input incomplete input, and the requests and cached responses of BOSH sessions, in bytes
- * @param output responses that the peer has not read, in bytes; the stanzas of sessions are charged elsewhere
- * @param httpConnections HTTP connections that have not become WebSockets
+ * @param input limits the bytes of incomplete input, and of the requests and cached responses of BOSH sessions
+ * @param output limits the bytes of responses that peers have not read yet; the stanzas queued for XMPP sessions have a
+ *     separate limit
+ * @param httpConnections limits the number of HTTP connections that have not been upgraded to WebSocket
  */
 public record BufferBudgets(SheddingBudget input, SheddingBudget output, SheddingBudget httpConnections) {
     /**
@@ -43,8 +44,9 @@ public record BufferBudgets(SheddingBudget input, SheddingBudget output, Sheddin
     }
 
     /**
-     * Returns the bytes to charge to the budget for this much buffered input. The value is rounded, so that most
-     * updates do not change the charge and need no lock.
+     * Returns how many bytes count against the node's input memory limit when a connection buffers {@code bytes} of
+     * input. Small amounts count as 0. Larger ones are rounded up to whole KiB, so that most updates do not change the
+     * count and need no lock.
      */
     public static long inputCharge(long bytes) {
         return bytes <= FREE_INPUT_BYTES ? 0 : (bytes + 1023) & -1024;
