@@ -302,7 +302,8 @@ final class SampleClient {
         }
         ReceivedStanza answer = next(in);
         while (!answer.name().equals("enabled")) {
-            stanza(answer); // Skip stanzas from other users that arrive before <enabled/>. Stream management does not count them.
+            // Handle a stanza from another user that arrives before <enabled/>. Stream management does not count it.
+            stanza(answer);
             answer = next(in);
         }
         session = answer.attribute("id");

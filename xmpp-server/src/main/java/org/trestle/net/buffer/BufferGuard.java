@@ -19,9 +19,11 @@ import org.trestle.cluster.budget.Priority;
 import org.trestle.turn.net.DecoderBuffer;
 
 /**
- * Charges the buffers of one connection to the {@link BufferBudgets}, and resets the connection when it is shed or leaves too much
- * unread. It is the first handler of the pipeline, so it also sees what TLS writes on its own, such as key updates. Confined to
- * the connection's event loop.
+ * Counts the input and output buffers of one connection against the node's memory limits ({@link BufferBudgets}). It
+ * resets the connection if the connection is evicted to free memory, or if the peer leaves too much output unread.
+ *
+ * <p>It is the first handler of the pipeline, so it also counts output that the TLS handler generates itself, such as
+ * key updates. Confined to the connection's event loop.
  */
 public final class BufferGuard extends ChannelDuplexHandler {
     /**
@@ -30,21 +32,26 @@ public final class BufferGuard extends ChannelDuplexHandler {
      */
     public static final int MAX_UNREAD_BYTES = 256 * 1024;
 
-    /** The approximate cost of a queued write beyond its buffer. */
+    /** The approximate memory, in bytes, that one queued write uses in addition to its data buffer. */
     private static final int WRITE_OVERHEAD_BYTES = 256;
 
     /** The maximum size of a write that is treated as a control reply, such as a TLS key update or a WebSocket pong. */
     private static final int MAX_CONTROL_REPLY_BYTES = 192;
 
-    /** Selects which output of the connection counts against the output budget. */
+    /** Selects which of the connection's queued output counts against the node's memory limit for unread output. */
     public enum Output {
-        /** All output, up to {@link #MAX_UNREAD_BYTES}. */
+        /**
+         * Before login, all queued output counts, and the connection is reset if it exceeds {@link #MAX_UNREAD_BYTES}.
+         */
         BEFORE_LOGIN,
-        /** All output, without a limit for the connection, because the server writes one response at a time. */
+        /**
+         * For HTTP, all queued output counts. There is no limit per connection, because the server writes only one
+         * response at a time.
+         */
         HTTP,
         /**
-         * Only small control replies that are written during a read, such as pongs. The session charges its stanzas to
-         * a budget itself.
+         * For an XMPP session, only small control replies to incoming data count, such as WebSocket pongs. The session
+         * accounts for its queued stanzas itself.
          */
         SESSION
     }
@@ -73,7 +80,7 @@ public final class BufferGuard extends ChannelDuplexHandler {
         this.output = budgets.output().open(this::abort);
     }
 
-    /** Returns the guard of the channel, after adding one if there is none. */
+    /** Returns the channel's {@code BufferGuard}, and first adds one to the pipeline if there is none. */
     public static BufferGuard install(Channel channel, BufferBudgets budgets) {
         BufferGuard guard = channel.pipeline().get(BufferGuard.class);
         if (guard == null) {
@@ -83,11 +90,11 @@ public final class BufferGuard extends ChannelDuplexHandler {
         return guard;
     }
 
-    /** Returns the guard that the accepting port has installed. */
+    /** Returns the {@code BufferGuard} that was added to the channel's pipeline when the connection was accepted. */
     public static BufferGuard of(Channel channel) {
         BufferGuard guard = channel.pipeline().get(BufferGuard.class);
-        // A closed channel has no handlers left, so the caller gets a guard that is outside the pipeline and charges
-        // nothing.
+        // A closed channel has no handlers left. In that case, return a detached instance that counts nothing, so that
+        // the caller needs no null check.
         if (guard == null) {
             guard = new BufferGuard(channel, Detached.BUDGETS);
             guard.removed = true;
@@ -103,7 +110,10 @@ public final class BufferGuard extends ChannelDuplexHandler {
         return budgets;
     }
 
-    /** Charges the incomplete frames of a decoder, which the caller adds to the pipeline next. */
+    /**
+     * Counts the memory in which {@code decoder} buffers incomplete frames as input of this connection. The caller must
+     * add the decoder to the pipeline next.
+     */
     public <T extends ByteToMessageDecoder> T watch(T decoder) {
         decoders.removeIf(buffer -> buffer.isRemoved(channel.pipeline()));
         DecoderBuffer buffer = new DecoderBuffer(decoder, () -> reading);
@@ -115,7 +125,10 @@ public final class BufferGuard extends ChannelDuplexHandler {
         return decoder;
     }
 
-    /** Sets the function that tells how much input the current protocol holds, in bytes. It is called after each read. */
+    /**
+     * Sets the function that returns how many bytes of input the connection's protocol handler is buffering. It is
+     * called after each read.
+     */
     public void measure(LongSupplier bytes) {
         protocolBytes = bytes;
     }
@@ -130,7 +143,10 @@ public final class BufferGuard extends ChannelDuplexHandler {
         updateOutput();
     }
 
-    /** Measures the input again. Call this when the protocol has consumed input outside of a read. */
+    /**
+     * Recomputes how much input the connection is buffering. Call this when the protocol handler has consumed input
+     * outside of a socket read.
+     */
     public void update() {
         if (reading) {
             return;
@@ -154,7 +170,8 @@ public final class BufferGuard extends ChannelDuplexHandler {
             context.fireChannelRead(message);
         } finally {
             reading = false;
-            // The TLS engine collects handshake messages in memory that cannot be measured.
+            // Count all bytes received during the TLS handshake as buffered. The TLS engine collects handshake messages
+            // in its own memory, which cannot be measured.
             handshakeBytes = handshake == null || handshake.isDone() ? 0 : handshakeBytes + received;
             update();
         }
@@ -211,13 +228,14 @@ public final class BufferGuard extends ChannelDuplexHandler {
 
     private void reset() {
         if (!channel.eventLoop().inEventLoop()) {
-            channel.eventLoop().execute(this::reset); // The connection has moved to another loop.
+            channel.eventLoop().execute(this::reset); // The connection has moved to another event loop; retry there.
             return;
         }
         ChannelHandlerContext context = channel.pipeline().context(this);
         if (context != null && channel.isOpen()) {
             channel.config().setOption(ChannelOption.SO_LINGER, 0);
-            // Closing from here bypasses TLS, which would wait for the peer to read its close_notify.
+            // Close through this first handler's context to bypass the TLS handler, which would wait for the peer to
+            // read its close_notify.
             context.close();
         }
     }

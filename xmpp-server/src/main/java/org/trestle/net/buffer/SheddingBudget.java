@@ -14,14 +14,14 @@ import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.Resource;
 
 /**
- * A budget for memory that is already in use when it is charged. When the limit is exceeded, the budget does not refuse
- * the latest consumer. It sheds (forces to free its memory) the largest consumer of the lowest priority, and the oldest
- * among equals. Thread-safe.
+ * A memory limit that is enforced by eviction rather than by refusal, because consumers report memory that they are
+ * already using. When the total exceeds the limit, one consumer is shed, which means that it must free its memory. The
+ * victim is the largest consumer of the lowest priority, and the oldest among equals. Thread-safe.
  */
 public final class SheddingBudget {
     /**
-     * The consumers of one priority are not shed while they together use at most the limit divided by this number, so
-     * that higher priorities cannot starve them.
+     * Each priority is guaranteed one eighth of the limit, so that higher priorities cannot starve it. While its
+     * consumers together use no more than that share, consumers of other priorities are evicted first.
      */
     private static final int SPARED_FRACTION = 8;
 
@@ -44,9 +44,11 @@ public final class SheddingBudget {
     }
 
     /**
-     * Opens an account with nothing charged. The owner must set it to 0 when the memory is freed.
+     * Registers a consumer and returns the object through which it reports its memory use, initially 0. The consumer
+     * must report 0 again when it has freed its memory.
      *
-     * @param shed frees the memory; it runs on any thread and must not block
+     * @param shed called to evict the consumer, which must then free its memory; it runs on any thread and must not
+     *     block
      */
     public Account open(Runnable shed) {
         return new Account(shed);
@@ -67,7 +69,10 @@ public final class SheddingBudget {
             this.shed = shed;
         }
 
-        /** Records the current use, which may shed this or other consumers. {@link Priority#RESERVED} is never shed. */
+        /**
+         * Records this consumer's current memory use and priority. If the total then exceeds the limit, this or other
+         * consumers are evicted. Consumers with {@link Priority#RESERVED} are never evicted.
+         */
         public void set(long current, Priority trust) {
             if (current == amount && (current == 0 || trust == priority)) {
                 return;

@@ -3,14 +3,14 @@ package org.trestle.net.http;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Tracks the memory that HTTP request bodies occupy, and limits the total for requests from operators. The bodies of
- * other clients are charged to the budget for input buffers instead, so those clients cannot use up the operators'
- * allowance. Thread-safe.
+ * Tracks the memory that HTTP request bodies occupy. It enforces a limit only for the requests of authenticated
+ * operators. The bodies of other clients count against the node's separate limit for input buffers, so those clients
+ * cannot use up the operators' memory. Thread-safe.
  */
 final class BodyMemoryBudget {
     /**
-     * The number of bytes at the start of each body that are not counted against the budget, and that are read before
-     * credentials are checked.
+     * The number of bytes at the start of each request body that do not count against the memory limit. The server
+     * reads this much before it checks the client's credentials.
      */
     static final int FREE_BYTES = 8192;
 

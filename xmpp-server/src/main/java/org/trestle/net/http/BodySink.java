@@ -13,6 +13,9 @@ public interface BodySink {
     /** Returns the response to a failure of {@link #write} or {@link #finish}. */
     HttpAnswer failureResponse(Throwable failure);
 
-    /** Releases the sink's resources. It is called exactly once, and never while a stage of the sink is incomplete. */
+    /**
+     * Releases the sink's resources. It is called exactly once, and never while a {@link #write} or {@link #finish} is
+     * still in progress.
+     */
     void close();
 }

@@ -10,6 +10,9 @@ public interface BodySource {
     /** Returns the next piece, which is not empty. It is called when the socket has accepted the previous piece. */
     CompletionStage<byte[]> next();
 
-    /** Releases the source's resources. It is called exactly once, and never while a stage of {@link #next} is incomplete. */
+    /**
+     * Releases the source's resources. It is called exactly once, and never while a call to {@link #next} is still in
+     * progress.
+     */
     void close();
 }

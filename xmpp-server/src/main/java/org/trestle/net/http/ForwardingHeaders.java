@@ -14,14 +14,14 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses the headers with which proxies describe a request: {@code Forwarded} (RFC 7239), the {@code X-Forwarded-} family and
- * {@code X-Real-IP}. {@link HttpProxies} decides whether to believe them.
+ * Parses the headers with which proxies describe a request: {@code Forwarded} (RFC 7239), the {@code X-Forwarded-}
+ * family and {@code X-Real-IP}. {@link HttpProxies} decides whether to trust them.
  *
- * <p>Each proxy appends its entry to what it received, so a client can write the first entries of a list but not the last one.
- * Lists are therefore returned with the nearest proxy's entry first.
+ * <p>Each proxy appends its entry to the list that it received. A client can therefore forge the first entries of a
+ * list, but not the last one. The methods return lists in reverse order, with the nearest proxy's entry first.
  */
 final class ForwardingHeaders {
-    /** Any of these shows that a proxy has handled the request. */
+    /** The names of the headers whose presence shows that a proxy has handled the request. */
     private static final List<String> NAMES = List.of(
             "forwarded",
             "x-forwarded-for",
@@ -89,7 +89,10 @@ final class ForwardingHeaders {
         return flag == null ? null : flag.equalsIgnoreCase("on");
     }
 
-    /** Returns the unvalidated host that the client requested, or null. The parameters are those of {@link #secure}. */
+    /**
+     * Returns the host that the client requested according to the forwarding headers, or null if they name none. The
+     * value is not validated. For the parameters, see {@link #secure}.
+     */
     @Nullable
     String host(int hop, boolean standardFirst) {
         return value("host", "x-forwarded-host", hop, standardFirst);
@@ -102,7 +105,10 @@ final class ForwardingHeaders {
         return port <= 0xffff ? port : 0;
     }
 
-    /** Parses a client entry without DNS. Returns null for {@code unknown}, an obfuscated name or anything malformed. */
+    /**
+     * Parses a client address from a forwarding header, without a DNS lookup. Returns null for {@code unknown}, an
+     * obfuscated identifier (RFC 7239 6.3) or anything malformed.
+     */
     static @Nullable InetSocketAddress address(String entry) {
         Matcher withPort = WITH_PORT.matcher(entry);
         InetAddress address =
@@ -119,8 +125,9 @@ final class ForwardingHeaders {
     }
 
     /**
-     * Returns the header entry for a hop. Many proxies replace a header instead of appending to it, so a list can be
-     * shorter than the chain of proxies.
+     * Returns the entry that the proxy at position {@code hop} wrote, where 0 is the nearest proxy. If the list is too
+     * short, it returns the farthest entry, because many proxies replace a header instead of appending to it. Returns
+     * null for an empty list.
      */
     private static @Nullable String at(List<String> entries, int hop) {
         return entries.isEmpty() ? null : entries.get(Math.min(hop, entries.size() - 1));
@@ -151,8 +158,9 @@ final class ForwardingHeaders {
     }
 
     /**
-     * Returns the non-empty parts between separators outside of quoted strings, last part first. Scanning from the end keeps a
-     * client's unbalanced quotation mark from swallowing the entry that the proxy has appended.
+     * Splits a header value at the separators that are outside quoted strings, and returns the non-empty parts in
+     * reverse order. It scans from the end, so that an unbalanced quotation mark from the client cannot hide the entry
+     * that the proxy has appended.
      */
     private static List<String> splitFromEnd(String text, char separator) {
         List<String> parts = new ArrayList<>();

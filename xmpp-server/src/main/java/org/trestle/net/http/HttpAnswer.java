@@ -49,7 +49,10 @@ public record HttpAnswer(
         return of(status, type, content.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Explains a refusal in a line of text. Status 503 also tells the client when to retry (RFC 9110 10.2.3). */
+    /**
+     * Creates an error response whose body is the reason as one line of text. A 503 response also gets a Retry-After
+     * header (RFC 9110 10.2.3).
+     */
     public static HttpAnswer refusal(HttpResponseStatus status, String reason) {
         HttpAnswer answer = of(status, "text/plain; charset=utf-8", reason + "\n");
         return status.equals(HttpResponseStatus.SERVICE_UNAVAILABLE)

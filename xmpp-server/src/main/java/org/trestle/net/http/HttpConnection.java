@@ -29,8 +29,9 @@ import org.trestle.net.buffer.BufferGuard;
 import org.trestle.net.buffer.SheddingBudget;
 
 /**
- * Serves the requests of one connection in order (RFC 9112 9.3.2). The next request is not read until the socket has accepted the
- * whole response to the previous one, so a client that does not read occupies at most one response.
+ * Serves the requests of one connection in order (RFC 9112 9.3.2). The next request is not read until the socket has
+ * accepted the whole previous response. The server therefore buffers at most one response for a client that does not
+ * read.
  */
 final class HttpConnection extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger(HttpConnection.class);
@@ -48,24 +49,30 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     private io.netty.util.concurrent.@Nullable Future<?> deadline;
     private @Nullable IncomingRequest answering;
 
-    /** The request whose body is being streamed. It is the last request of the connection. */
+    /** The request whose body is being streamed to its route, or null. The connection closes after such a request. */
     private @Nullable StreamedRequest streamed;
 
     private final BufferGuard guard;
     private final RequestGate gate = new RequestGate(this::wantsInput);
 
-    /** The account through which this connection counts against the node's limit on HTTP connections. */
+    /**
+     * This connection's entry in the node-wide limit on HTTP connections. The connection may be closed if that limit is
+     * exceeded.
+     */
     private final SheddingBudget.Account slot;
 
     private boolean writing;
     private boolean authorizing;
 
-    /** The value of {@link RequestGate#fedBytes} when the decoder last emitted a part of a request. */
+    /**
+     * The total number of bytes that had been passed to the HTTP decoder ({@link RequestGate#fedBytes}) when it last
+     * emitted a part of a request.
+     */
     private long decodedBytes;
 
     /**
-     * The largest amount of undecoded input so far. It estimates the decoder's scratch buffer, which stays as large as
-     * the longest line that the decoder has seen.
+     * The largest number of bytes that the HTTP decoder has held without decoding them. It estimates the size of the
+     * decoder's line buffer, which grows to the longest line and never shrinks.
      */
     private long largestUndecoded;
 
@@ -76,12 +83,18 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         this.slot = guard.budgets().httpConnections().open(guard::abort);
     }
 
-    /** Returns the handler that belongs in front of the HTTP decoder. */
+    /**
+     * Returns the handler that paces the input to the HTTP decoder. It must be added to the pipeline directly before
+     * the decoder.
+     */
     RequestGate gate() {
         return gate;
     }
 
-    /** Returns whether the connection is ready for more input. After a refusal, input is read and discarded. */
+    /**
+     * Returns whether the connection is ready for more input. It is also ready after it has refused a request, because
+     * it then reads and discards the remaining input.
+     */
     private boolean wantsInput() {
         if (closing == null && streamed != null) {
             return streamed.wantsInput();
@@ -115,8 +128,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Sets the priority of the current request. Among the connections of that priority, this one becomes the last to be
-     * closed when a budget is exceeded.
+     * Sets the connection's priority for the node's memory and connection limits. It also marks the connection as the
+     * newest of that priority, so that older ones are closed first if there are too many HTTP connections.
      */
     private void priority(ChannelHandlerContext context, Priority priority) {
         if (!context.isRemoved()) {
@@ -127,8 +140,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Returns the action for {@link HttpRequest#reserve}. It marks the request as an operator's and the connection as
-     * authenticated, and protects the connection from being shed.
+     * Returns the callback ({@link HttpRequest#reserve}) that a route runs once the client has authenticated as an
+     * operator. The callback marks the request as an operator's and the connection as authenticated. The connection is
+     * then no longer closed to free memory or connection slots.
      */
     private Runnable reserve(ChannelHandlerContext context, IncomingRequest request) {
         return () -> onLoop(context, () -> {
@@ -353,7 +367,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             releaseRequests();
             return;
         }
-        // A new task lets other connections run between pipelined requests.
+        // Handle the next pipelined request in a new event loop task, so that other connections are served in between.
         written.addListener(done -> context.executor().execute(() -> {
             writing = false;
             peer.endRequest(to.peer());
@@ -366,8 +380,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Sends an error and closes the connection, because further input cannot be distinguished from the rest of the
-     * refused request.
+     * Sends an error response and closes the connection. The connection cannot be reused, because the server cannot
+     * tell where the refused request ends and the next one begins.
      */
     private void refuse(ChannelHandlerContext context, HttpAnswer errorResponse) {
         server.counters().count(HttpEvent.REFUSED);
@@ -378,8 +392,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         releaseRequests();
         closing = ResponseWriter.write(context, null, response, false, () -> {})
                 .addListener(written -> shutdownOutput(context.channel()));
-        // Input is briefly read and discarded. Otherwise the client would see a connection reset instead of the
-        // response.
+        // Keep reading and discarding input for a short time. Closing a socket with unread input would reset the
+        // connection, and the client could miss the response.
         setTimeout(context, LINGER);
         gate.feed();
     }
@@ -444,7 +458,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     private void onTimeout(ChannelHandlerContext context) {
         IncomingRequest current = incoming;
         if (closing == null && streamed != null && !streamed.wantsInput()) {
-            onTransferProgress(context); // The delay is the sink's, which has its own timeouts.
+            onTransferProgress(context); // The sink is slow, not the client; the sink has its own timeouts.
         } else if (writing) {
             server.counters().count(HttpEvent.TIMED_OUT);
             guard.abort();

@@ -16,9 +16,9 @@ record HttpPeer(ConnectionPeer peer, boolean encrypted, HttpProxies proxies, Adm
     }
 
     /**
-     * Counts the connection against the client of a new request. A proxy uses one connection for many clients, so the
-     * connection counts against a client only during that client's request. Returns false if the client is at its
-     * limit.
+     * Applies the per-address connection limit to the client of a request that arrived through a proxy. A proxy reuses
+     * one connection for many clients, so the connection counts against a client only during that client's request.
+     * Returns false if the client has reached its limit.
      */
     boolean beginRequest(ConnectionPeer client) {
         return client.path() != ConnectionPeer.Path.PROXY || ticket.chargeTo(client);

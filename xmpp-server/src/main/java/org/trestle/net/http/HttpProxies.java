@@ -12,7 +12,10 @@ import org.slf4j.LoggerFactory;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.peer.PeerLogLimiter;
 
-/** Decides whose {@link ForwardingHeaders} are believed, and derives the origin of a request from them. Thread-safe. */
+/**
+ * Decides which peers are trusted proxies, and uses their {@link ForwardingHeaders} to determine the real client and
+ * URL of a request. Thread-safe.
+ */
 public final class HttpProxies {
     private static final Logger LOG = LoggerFactory.getLogger(HttpProxies.class);
     private static final List<ClientHeader> PRECEDENCE =
@@ -25,7 +28,9 @@ public final class HttpProxies {
 
     /** The header in which the proxies name the client. */
     public enum ClientHeader {
-        /** Uses the first of the other headers in this enum that the request contains. */
+        /**
+         * Uses the first of {@code X-Forwarded-For}, {@code Forwarded} and {@code X-Real-IP} that the request contains.
+         */
         AUTO,
         X_FORWARDED_FOR,
         FORWARDED,
@@ -36,16 +41,18 @@ public final class HttpProxies {
         }
     }
 
-    /** @param configured the addresses of the proxies; the headers of this host are believed even if it is not among them */
+    /**
+     * @param configured the addresses of the trusted proxies. Forwarding headers on a direct loopback connection are
+     *     trusted even if loopback is not listed.
+     */
     public HttpProxies(Predicate<InetAddress> configured, ClientHeader clientHeader) {
         this.configured = configured;
         this.clientHeader = clientHeader;
     }
 
     /**
-     * Returns whether the requests on this connection come from a configured HTTP proxy. Behind a TCP load balancer,
-     * {@code author} is the address in the PROXY header, which qualifies only if it is a configured proxy and not a
-     * loopback address.
+     * Returns whether the peer of a connection, {@code author}, is a configured HTTP proxy. Behind a TCP load balancer,
+     * the peer is the address in the PROXY protocol header. A loopback address in that header never counts as a proxy.
      */
     boolean isProxy(ConnectionPeer author) {
         return switch (author.path()) {
@@ -59,8 +66,8 @@ public final class HttpProxies {
     /**
      * Determines the client of a request and the URL that it used.
      *
-     * @param author the peer of the connection
-     * @param encrypted whether the author uses TLS
+     * @param author the peer of the connection, which is either the client or a proxy
+     * @param encrypted whether that peer uses TLS
      * @param host the validated Host header
      */
     RequestOrigin origin(ConnectionPeer author, boolean encrypted, String host, HttpHeaders headers) {
@@ -86,8 +93,8 @@ public final class HttpProxies {
                     Objects.requireNonNullElse(ForwardingHeaders.address(entry), ConnectionPeer.UNKNOWN);
             peer = peer.reporting(reported, proxy.server(), ConnectionPeer.Path.PROXY);
             hop++;
-            // The next entry was written by the host that the current entry names, so it is trusted only if that host
-            // is a configured proxy too.
+            // Follow the chain of forwarded addresses only through configured proxies. The next entry was written by
+            // the host that the current entry names, so it cannot be trusted if that host is not a proxy.
             if (!peer.client().equals(reported) || !peer.isIn(configured)) {
                 break;
             }
@@ -108,8 +115,9 @@ public final class HttpProxies {
     }
 
     /**
-     * Selects the header that names the client. A proxy passes on the headers that it does not write itself, so if the
-     * headers disagree, the client may have forged one of them.
+     * Selects the forwarding header from which to take the client's address, and logs a warning if the headers
+     * disagree. A proxy passes on the headers that it does not write itself, so a disagreement may mean that the client
+     * has forged one.
      */
     private ClientHeader select(ConnectionPeer proxy, ForwardingHeaders headers) {
         List<ClientHeader> present = PRECEDENCE.stream()

@@ -23,8 +23,8 @@ import org.trestle.net.peer.ConnectionPeer;
  * @param secure whether the client uses HTTPS, to this node or to a trusted proxy
  * @param host the requested host and port, as in a URL
  * @param disconnected completes if the connection closes before the response is sent
- * @param reserve protects the connection from being shed; run it, on any thread, once the client has proved to be an
- *     operator
+ * @param reserve a callback to run, on any thread, once the client has authenticated as an operator. It protects the
+ *     connection from being closed when the node is short of memory or connections.
  */
 public record HttpRequest(
         String method,
@@ -39,7 +39,9 @@ public record HttpRequest(
         CompletableFuture<Void> disconnected,
         Runnable reserve) {
 
-    /** Creates a request of a directly connected client, for which {@link #reserve} does nothing. */
+    /**
+     * Creates a request from a client that is connected without a proxy. Its {@link #reserve} callback does nothing.
+     */
     public HttpRequest(
             String method,
             String path,
@@ -70,14 +72,19 @@ public record HttpRequest(
     }
 
     /**
-     * Returns whether {@link #host} may be copied into links. The result is false if a proxy has replaced the host with
-     * an internal address and the client is outside the private network.
+     * Returns whether the client can be expected to reach {@link #host}, so that it may be used in links and redirects.
+     * The result is false if a proxy has replaced the Host header with an internal address and the client is outside
+     * the private network.
      */
     public boolean hasUsableHost() {
         return peer.path() != ConnectionPeer.Path.PROXY || AddressScope.isUsable(host, peer);
     }
 
-    /** Returns a redirect to the same path and query at this host and optional port, or a refusal if the host is not usable. */
+    /**
+     * Returns a redirect to HTTPS, with the same path and query at {@code authority} (a host and an optional port).
+     * Returns an error response instead if a proxy has replaced the Host header with an address that the client cannot
+     * reach.
+     */
     public HttpAnswer redirectToHttps(String authority) {
         return hasUsableHost()
                 ? HttpAnswer.refusal(HttpResponseStatus.PERMANENT_REDIRECT, "HTTPS is required")

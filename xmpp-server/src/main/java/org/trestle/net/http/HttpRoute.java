@@ -114,7 +114,10 @@ public interface HttpRoute {
         return null;
     }
 
-    /** Formats an error that the server detects before calling this route, in the route's own error format. */
+    /**
+     * Creates the response for an error that the HTTP server detects before it calls this route, such as an oversized
+     * body. A route overrides this to use its own error format.
+     */
     default HttpAnswer refusal(HttpResponseStatus status, String reason) {
         return HttpAnswer.refusal(status, reason);
     }

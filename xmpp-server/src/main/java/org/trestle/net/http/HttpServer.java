@@ -58,7 +58,9 @@ public final class HttpServer implements PortService {
      * @param proxies the peers that may use plaintext and send forwarding headers
      */
     public record Settings(List<HttpRoute> routes, Supplier<SslContext> tls, HttpProxies proxies, HttpLimits limits) {
-        /** Creates settings that accept any of the forwarding headers from these proxies. */
+        /**
+         * Creates settings that trust these proxies and detect automatically which forwarding header names the client.
+         */
         public Settings(
                 List<HttpRoute> routes, Supplier<SslContext> tls, Predicate<InetAddress> proxies, HttpLimits limits) {
             this(routes, tls, new HttpProxies(proxies, HttpProxies.ClientHeader.AUTO), limits);
@@ -203,7 +205,10 @@ public final class HttpServer implements PortService {
         return admission.connections();
     }
 
-    /** Returns the bytes that request bodies occupy, beyond the uncounted part of each. */
+    /**
+     * Returns the memory that buffered request bodies currently occupy, in bytes. The first 8 KiB of each body are not
+     * counted.
+     */
     public long contents() {
         return bodyBudget.usedBytes();
     }

@@ -64,7 +64,8 @@ final class IncomingRequest {
     static IncomingRequest of(
             io.netty.handler.codec.http.HttpRequest head, HttpPeer visitor, Function<String, HttpRoute> routes) {
         String host = host(head);
-        // If the path cannot be decoded, the raw URL selects the route, so that the error has that route's format.
+        // Start with the raw URL as the path. If decoding fails, the raw URL still selects a route, so that the error
+        // response has that route's format.
         String path = head.uri();
         Map<String, List<String>> query = Map.of();
         String bad = null;
@@ -188,7 +189,10 @@ final class IncomingRequest {
         chargedBytes = 0;
     }
 
-    /** Returns true once, when the body has become too large to be read without {@link HttpRoute#authorizeBody}. */
+    /**
+     * Returns whether the client's credentials must now be checked with {@link HttpRoute#authorizeBody} before more of
+     * the body is read. The result is true only once, when the body first exceeds {@link BodyMemoryBudget#FREE_BYTES}.
+     */
     boolean needsAuthorization() {
         if (authorizationAsked || content.size() <= BodyMemoryBudget.FREE_BYTES) {
             return false;
@@ -202,7 +206,10 @@ final class IncomingRequest {
         operator = true;
     }
 
-    /** Returns the memory to charge to the budget for input buffers. The body's array doubles as it grows. */
+    /**
+     * Returns the memory of this request that counts against the node's limit for input buffers. The body counts twice,
+     * because its array doubles as it grows. The body of an operator's request has a separate limit and is excluded.
+     */
     long bytes() {
         return headBytes + (operator ? 0 : 2L * content.size());
     }

@@ -9,9 +9,10 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Feeds the HTTP decoder in small pieces, and stops while a request is being answered. Without it, one read of pipelined requests
- * would become thousands of objects. The socket is read only while nothing is queued here, which still lets the server notice that
- * a waiting client has left.
+ * Passes input to the HTTP decoder in small pieces, and pauses while a request is being answered. Otherwise the decoder
+ * could turn one read of pipelined requests into thousands of objects. The socket is read only while this handler's
+ * queue is empty. That bounds the memory, and still lets the server notice when a client disconnects while waiting for
+ * its response.
  */
 final class RequestGate extends ChannelDuplexHandler {
     private static final int PIECE_BYTES = 1024;
@@ -44,8 +45,8 @@ final class RequestGate extends ChannelDuplexHandler {
     }
 
     /**
-     * Intercepts the decoder's read requests. The decoder asks for more input whenever it has produced no message,
-     * which would defeat the backpressure.
+     * Suppresses the HTTP decoder's requests to read from the socket while input is paused. The decoder asks for more
+     * input whenever it has produced no message, which would defeat the backpressure.
      */
     @Override
     public void read(ChannelHandlerContext here) {
@@ -64,7 +65,8 @@ final class RequestGate extends ChannelDuplexHandler {
             while (!queue.isEmpty() && open.getAsBoolean()) {
                 ByteBuf first = queue.element();
                 int length = Math.min(PIECE_BYTES, first.readableBytes());
-                // A slice would keep the whole buffer alive for as long as the decoder holds an incomplete line.
+                // Copy the piece instead of slicing it. A slice would keep the whole receive buffer alive for as long
+                // as the decoder holds an incomplete line.
                 ByteBuf piece = here.alloc().buffer(length).writeBytes(first, length);
                 if (!first.isReadable()) {
                     queuedBytes -= first.capacity();
@@ -96,7 +98,10 @@ final class RequestGate extends ChannelDuplexHandler {
         return fedBytes;
     }
 
-    /** Discards the queue. A client must not send WebSocket frames before the response to its upgrade (RFC 6455 4.1). */
+    /**
+     * Discards the queued input when the handler is removed, as happens in a WebSocket upgrade. No valid data is lost,
+     * because a client must not send frames before it has the response to its upgrade request (RFC 6455 4.1).
+     */
     @Override
     public void handlerRemoved(ChannelHandlerContext here) {
         context = null;

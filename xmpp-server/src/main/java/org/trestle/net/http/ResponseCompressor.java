@@ -5,7 +5,10 @@ import io.netty.handler.codec.http.HttpContentCompressor;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import org.jspecify.annotations.Nullable;
 
-/** Compresses responses, except those that support ranges, whose offsets refer to the stored bytes (RFC 9110 14.1.2). */
+/**
+ * Compresses HTTP responses. Responses that support range requests are left uncompressed, because their byte offsets
+ * refer to the stored content (RFC 9110 14.1.2).
+ */
 final class ResponseCompressor extends HttpContentCompressor {
     /** Responses below this size in bytes are not compressed. */
     private static final int MIN_COMPRESSED_BYTES = 1024;

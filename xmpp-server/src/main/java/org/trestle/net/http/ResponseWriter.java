@@ -26,7 +26,7 @@ final class ResponseWriter {
     private ResponseWriter() {}
 
     /**
-     * @param to the request, or null if it is refused
+     * @param to the request being answered, or null if the response refuses a request
      * @param onProgress runs for each piece of a streamed body
      */
     static ChannelFuture write(
@@ -49,7 +49,8 @@ final class ResponseWriter {
                         DateTimeFormatter.RFC_1123_DATE_TIME.format(ZonedDateTime.now(ZoneOffset.UTC)))
                 .set("x-content-type-options", "nosniff");
         answer.headers().forEach(line -> response.headers().add(line.name(), line.value()));
-        // The headers of a 304 response would replace those of the browser's cached copy.
+        // Do not add the default Content-Security-Policy or a Content-Length to a 304 response. They would replace the
+        // headers of the browser's cached copy.
         boolean notModified = answer.status().equals(HttpResponseStatus.NOT_MODIFIED);
         if (!notModified && !response.headers().contains(HttpHeaderNames.CONTENT_SECURITY_POLICY)) {
             response.headers().set(HttpHeaderNames.CONTENT_SECURITY_POLICY, DEFAULT_CONTENT_SECURITY_POLICY);

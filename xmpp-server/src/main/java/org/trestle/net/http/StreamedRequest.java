@@ -35,7 +35,10 @@ final class StreamedRequest {
         this.onResponse = onResponse;
     }
 
-    /** Returns whether the connection waits for the client, as opposed to waiting for the sink. */
+    /**
+     * Returns whether more of the request body is needed from the client. It is false while the request is waiting for
+     * the {@link BodySink} instead.
+     */
     boolean wantsInput() {
         return !busy && !complete;
     }
@@ -88,7 +91,10 @@ final class StreamedRequest {
         onResponse.accept(response);
     }
 
-    /** Closes the sink, at once or when its current stage completes. Idempotent. */
+    /**
+     * Closes the {@link BodySink}. If a call to the sink is still in progress, it is closed when that call completes.
+     * Idempotent.
+     */
     void close() {
         if (!closed && !busy) {
             sink.close();

@@ -11,12 +11,13 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Decodes paths, query strings and form bodies (WHATWG URL Standard, 5.1). Only {@code &} separates fields, so {@code ;}, {@code #}
- * and {@code ?} are ordinary characters. Where the standard would substitute or skip something, the input is refused instead, so that
- * a value is never changed silently.
+ * Decodes paths, query strings and form bodies (WHATWG URL Standard, 5.1). Only {@code &} separates fields, so
+ * {@code ;}, {@code #} and {@code ?} are ordinary characters. Unlike the standard, this class rejects invalid input
+ * rather than replacing or skipping it, so that a value is never changed silently.
  *
- * <p>The input has one character for each byte (ISO 8859-1), as HTTP decoders deliver it. Every method throws
- * {@link IllegalArgumentException} with a message for the client, which never quotes the input because that may be a password.
+ * <p>The input has one character for each byte (ISO 8859-1), as HTTP decoders deliver it. For invalid input, every
+ * method throws {@link IllegalArgumentException} with a message for the client. The message never quotes the input,
+ * which may be a password.
  */
 public final class UrlEncoding {
     /** The maximum number of fields in a query string or a form. */

@@ -10,7 +10,8 @@ import org.trestle.net.buffer.BufferGuard;
 /**
  * The connection that carries a WebSocket. Confined to its event loop.
  *
- * @param ticket the connection's admission ticket, which the HTTP server releases when the connection closes
+ * @param ticket the handle through which the connection counts against the connection limits; the HTTP server releases
+ *     it when the connection closes
  */
 public record WebSocketLink(Channel channel, Admission.Ticket ticket, int maxMessageBytes) {
 

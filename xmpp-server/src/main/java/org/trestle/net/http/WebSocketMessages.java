@@ -77,7 +77,10 @@ public final class WebSocketMessages extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Answers a ping. While a pong waits for the socket, only the most recent ping is remembered (RFC 6455 5.5.3). */
+    /**
+     * Answers a ping with a pong. If the previous pong has not been written yet, only the most recent of the following
+     * pings is answered (RFC 6455 5.5.3).
+     */
     private void pong(ChannelHandlerContext context) {
         byte[] payload = nextPong;
         if (pongInFlight || payload == null) {

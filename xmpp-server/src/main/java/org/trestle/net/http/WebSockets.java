@@ -61,7 +61,8 @@ final class WebSockets {
         DefaultFullHttpRequest request = new DefaultFullHttpRequest(
                 opening.version(), opening.method(), opening.head().uri(), Unpooled.EMPTY_BUFFER);
         request.headers().set(opening.head().headers());
-        // The handshaker reads only the first line of this header, and the subprotocol may be on a later one.
+        // Replace the Sec-WebSocket-Protocol header with the selected subprotocol. Netty's handshaker reads only the
+        // first occurrence of this header, but the client may have offered the subprotocol in a later one.
         request.headers().set(HttpHeaderNames.SEC_WEBSOCKET_PROTOCOL, socket.subprotocol());
         if (pipeline.get(HttpContentCompressor.class) != null) {
             pipeline.remove(HttpContentCompressor.class);

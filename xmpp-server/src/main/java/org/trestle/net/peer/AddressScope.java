@@ -45,12 +45,18 @@ public final class AddressScope {
         return (name(host) + ".").contains(".svc.");
     }
 
-    /** Whether the client has an internal address. Address translation can give an outside client such an address too. */
+    /**
+     * Returns whether the client has a private or otherwise internal address. The result can also be true for an
+     * outside client whose source address was rewritten by a NAT.
+     */
     public static boolean isInside(ConnectionPeer peer) {
         return peer.isIn(AddressScope::isInternal);
     }
 
-    /** Whether this client may be sent to this host. */
+    /**
+     * Returns whether this client can be expected to reach this host, for example in a redirect: either the host is
+     * public, or the client is inside the private network.
+     */
     public static boolean isUsable(String host, ConnectionPeer peer) {
         return !isInternal(host) || isInside(peer);
     }

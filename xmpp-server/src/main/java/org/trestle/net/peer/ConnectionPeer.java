@@ -9,32 +9,39 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client of a connection or of an HTTP request, and the path by which it arrived. Access checks must use {@link #isLocal} and
- * {@link #isIn}, because a proxy can report any address, including a loopback address.
+ * The client of a connection or of an HTTP request, and the path by which it arrived. Access checks must use
+ * {@link #isLocal} and {@link #isIn} rather than the raw address, because a proxy can report any address, including a
+ * loopback address.
  *
  * @param client the client's address; the proxy's own address if a proxy did not name a client
  * @param server the address to which the client connected, as far as it is known
- * @param edge the name of the edge that tunnelled the connection; set exactly for {@link Path#EDGE}
+ * @param edge the name of the edge (DMZ proxy) that forwarded the connection; null unless the path is {@link Path#EDGE}
  */
 public record ConnectionPeer(
         InetSocketAddress client,
         InetSocketAddress server,
         Path path,
         @Nullable String edge) {
-    /** Stands for an address that a proxy does not report in a usable form. */
+    /** The placeholder for a client address that a proxy has reported in an unusable form. */
     public static final InetSocketAddress UNKNOWN = new InetSocketAddress("0.0.0.0", 0);
 
     /** How a client reaches this node. */
     public enum Path {
         /** The client is the peer of the socket. */
         DIRECT,
-        /** A proxy writes the requests, either for a client or for itself, as in a health check. */
+        /**
+         * The connection comes from an HTTP reverse proxy. The proxy sends requests either on behalf of a client or for
+         * itself, as in a health check.
+         */
         PROXY,
         /** A load balancer passes the client's bytes on unchanged, after a PROXY protocol header. */
         BALANCER,
         /** Like {@link #BALANCER}, but the load balancer reports that it has terminated the client's TLS. */
         TLS_BALANCER,
-        /** An edge passes the client's bytes on unchanged. An edge is not trusted, so the address grants nothing. */
+        /**
+         * An edge (DMZ proxy) passes the client's bytes on unchanged. Edges are not trusted, so the client address that
+         * an edge reports never grants any privileges.
+         */
         EDGE
     }
 
@@ -67,15 +74,18 @@ public record ConnectionPeer(
     }
 
     /**
-     * Returns the client that this peer, a trusted proxy, reports. A loopback address that a remote proxy reports means the proxy's
-     * own host, so the proxy's address is used instead.
+     * Returns the client that this peer, a trusted proxy, has reported. If a remote proxy reports a loopback address,
+     * the client runs on the proxy's host and not on this one, so the result has the proxy's address instead.
      */
     public ConnectionPeer reporting(InetSocketAddress reported, InetSocketAddress destination, Path through) {
         boolean proxyHost = isLoopback(reported) && !isLoopback(client);
         return new ConnectionPeer(proxyHost ? client : reported, destination, through, null);
     }
 
-    /** Returns this peer as a proxy that has named no client. */
+    /**
+     * Returns a copy with the same addresses and the path {@link Path#PROXY}. It describes a request from an HTTP proxy
+     * that has not reported a client.
+     */
     public ConnectionPeer asProxy() {
         return reporting(client, server, Path.PROXY);
     }

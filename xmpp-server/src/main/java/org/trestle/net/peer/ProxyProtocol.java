@@ -21,8 +21,8 @@ public final class ProxyProtocol {
     private final PeerLogLimiter proxyWarnings = new PeerLogLimiter();
 
     /**
-     * Limits the warnings about untrusted peers. Any peer can trigger them, so they must not share a rate limit with
-     * the warnings about configured proxies.
+     * Rate limits the warnings about untrusted peers that send a PROXY header. Anyone can trigger these, so they have
+     * their own limiter and cannot suppress the warnings about configured proxies.
      */
     private final PeerLogLimiter untrustedWarnings = new PeerLogLimiter();
 
@@ -35,13 +35,13 @@ public final class ProxyProtocol {
     /** The connection must be closed. The reason has been logged. */
     public record Rejected() implements Result {}
 
-    /** The header, if there was one, has been consumed, and the remaining bytes are from this peer. */
+    /** The client is known. Any PROXY header has been consumed, and the remaining bytes come from {@code peer}. */
     public record Identified(ConnectionPeer peer) implements Result {}
 
     /**
-     * @param option the option that lists the required networks, for log messages
-     * @param required the peers whose connections must begin with a header
-     * @param optional the peers whose connections may begin with a header
+     * @param option the name of the configuration option that lists the proxies, for log messages
+     * @param required the peers whose connections must begin with a PROXY header
+     * @param optional the peers whose connections may begin with a PROXY header
      */
     public ProxyProtocol(String option, Predicate<InetAddress> required, Predicate<InetAddress> optional) {
         this.option = option;

@@ -70,11 +70,11 @@ public final class ProxyProtocolHandler extends ByteToMessageDecoder {
     }
 
     /**
-     * Handles an inbound error. A proxy's connection has no other handler yet, and TCP health checks commonly end with
-     * a reset.
+     * Closes the connection silently after an I/O error, and passes other errors on. I/O errors are common here,
+     * because TCP health checks often end with a reset, and a proxy's connection has no other handler for them yet.
      */
     @Override
-    @SuppressWarnings("deprecation") // This method is the handler for inbound errors.
+    @SuppressWarnings("deprecation") // netty still reports inbound errors through this method
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
         if (cause instanceof IOException) {
             context.close();

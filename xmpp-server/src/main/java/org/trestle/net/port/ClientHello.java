@@ -8,7 +8,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fields of a ClientHello (RFC 8446 4.1.2) that select a service.
+ * The fields of a TLS ClientHello (RFC 8446 4.1.2) from which a shared port selects the protocol handler.
  *
  * @param serverName the SNI name (RFC 6066 3), or null
  * @param protocols the ALPN protocols (RFC 7301 3.1) in the client's order; empty if it offers none

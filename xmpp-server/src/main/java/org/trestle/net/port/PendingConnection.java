@@ -55,7 +55,7 @@ final class PendingConnection {
         return peer;
     }
 
-    /** Whether the first bytes have yet to be checked for a PROXY header. */
+    /** Returns whether the connection's first bytes still have to be checked for a PROXY protocol header. */
     boolean awaitsHeader() {
         return awaitsHeader;
     }
@@ -68,8 +68,9 @@ final class PendingConnection {
     }
 
     /**
-     * Records the result of the check for a PROXY header, and admits the connection again if the header named a client. Closes the
-     * connection and returns false if a limit is reached.
+     * Records the connection's real client after the check for a PROXY header. If the header named a client, the
+     * connection limits are applied again, this time to the client's address. If a limit is reached, it closes the
+     * connection and returns false.
      */
     boolean identify(ConnectionPeer client) {
         awaitsHeader = false;
@@ -87,7 +88,10 @@ final class PendingConnection {
         return true;
     }
 
-    /** Requests a slot for the TLS handshake. The stage completes on the connection's loop, with false if it is refused. */
+    /**
+     * Asks the node's limiter of concurrent logins for permission to start the TLS handshake. The stage completes on
+     * the connection's event loop, with false if the handshake is refused.
+     */
     CompletionStage<Boolean> admitTls() {
         Handshake handshake = portState.limits().gate().begin(peer, channel.eventLoop(), false);
         handshake.attachTo(channel);
@@ -112,7 +116,10 @@ final class PendingConnection {
         }
     }
 
-    /** Stops tracking the connection, because a service has taken it over or it has closed. */
+    /**
+     * Stops counting this connection against the limits for undetected protocols, and cancels its timeout. Called when
+     * a protocol handler has taken over the connection or it has closed.
+     */
     void decided() {
         deadline.cancel(false);
         ticket.release();

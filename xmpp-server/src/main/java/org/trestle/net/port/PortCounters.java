@@ -8,8 +8,8 @@ import java.util.Set;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Counts the outcomes of a shared port's connections, by service name or by {@link End} reason, for metrics.
- * Thread-safe.
+ * Counts the outcomes of connections to a port that several protocols share, for metrics. An outcome is either the name
+ * of the service that took over the connection, or the {@link End} reason for closing it. Thread-safe.
  */
 public final class PortCounters {
 
@@ -17,7 +17,7 @@ public final class PortCounters {
     enum End {
         /** The first bytes match no known protocol. */
         UNKNOWN,
-        /** The {@link DetectionLimits#decision()} timeout expired. */
+        /** The connection's protocol could not be detected within the {@link DetectionLimits#decision()} timeout. */
         TOO_SLOW,
         /** The client offers only unsupported ALPN protocols (RFC 7301 3.2). */
         NO_PROTOCOL,
