@@ -19,7 +19,7 @@ import org.trestle.node.shell.LocalTerminal;
  */
 public final class BackupMain {
     static {
-        Locale.setDefault(Locale.ROOT); // The locale must be set before other classes load; see Main.
+        Locale.setDefault(Locale.ROOT); // Set the locale before libraries load, because they use its digits in file names.
     }
 
     private BackupMain() {}
@@ -32,7 +32,7 @@ public final class BackupMain {
         List<String> arguments = new ArrayList<>(Main.decodeArguments(typed));
         arguments.add(0, "backup");
         arguments.removeIf(word -> word.startsWith("--node="));
-        int node = arguments.indexOf("--node"); // Every command accepts this option, but this command ignores it.
+        int node = arguments.indexOf("--node"); // Every console command accepts --node. This command needs no node, so it ignores the option.
         if (node >= 0) {
             arguments.subList(node, Math.min(node + 2, arguments.size())).clear();
         }

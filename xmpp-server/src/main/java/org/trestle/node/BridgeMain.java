@@ -19,7 +19,7 @@ import org.trestle.node.logs.Logs;
 /** The entry point of {@code trestle bridge --config FILE}, which runs the packaged call bridge until it is stopped. */
 public final class BridgeMain {
     static {
-        Locale.setDefault(Locale.ROOT); // The locale must be set before other classes load; see Main.
+        Locale.setDefault(Locale.ROOT); // Set the locale before libraries load, because they use its digits in file names.
     }
 
     private static final Logger log = LoggerFactory.getLogger(BridgeMain.class);
@@ -64,7 +64,10 @@ public final class BridgeMain {
         }
     }
 
-    /** The systemd unit provides a runtime directory, because it makes the rest of the file system read-only. */
+    /**
+     * Returns the default directory for generated files: systemd's runtime directory if there is one, and otherwise the
+     * directory of the configuration file. Under systemd, the rest of the file system is read-only.
+     */
     private static Path defaultData(Path config) {
         String runtime = System.getenv("RUNTIME_DIRECTORY");
         return runtime == null ? config.toAbsolutePath().resolveSibling(".").normalize() : Path.of(runtime);

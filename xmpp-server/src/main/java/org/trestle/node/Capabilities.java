@@ -75,13 +75,16 @@ import org.trestle.node.xmpp.XmppControl;
 import org.trestle.node.xmpp.XmppService;
 
 /**
- * Lists the node's capabilities that have console commands. They start in this order, and the help output lists their
- * commands in the same order. {@link NodeAdministration} appends the services that serve these commands, such as HTTPS.
+ * Lists the node's capabilities, which are the subsystems that provide console commands. They start in the order of the
+ * list, and the help output shows their commands in the same order. {@link NodeAdministration} appends the remote
+ * interfaces for these commands, such as HTTPS.
  */
 final class Capabilities {
     private Capabilities() {}
 
-    /** The dependencies of all capabilities; each one receives only those that it needs. */
+    /**
+     * The dependencies of all of the node's subsystems. Each subsystem receives only the dependencies that it needs.
+     */
     record Dependencies(
             Cluster cluster,
             Membership membership,
@@ -212,8 +215,8 @@ final class Capabilities {
     }
 
     /**
-     * Returns the commands for use without a running node: they can be described, but not run. The order must match {@link #of};
-     * {@code CapabilitiesTest} compares the two lists.
+     * Returns all console commands in a form that provides help texts but cannot be executed, for use without a running
+     * node. Their order must match {@link #of}; {@code CapabilitiesTest} compares the two lists.
      */
     static CommandDispatcher described() {
         List<CommandDefinition<?, ?>> all = new ArrayList<>();

@@ -8,7 +8,8 @@ import org.trestle.net.ServerIdentity;
 import org.trestle.net.ServerKeys;
 
 /**
- * Selects a service on the shared port by the names in its certificate.
+ * Compares the host that a TLS client asks for with the names in the TURN and XMPP certificates, so that the shared
+ * port can choose between the two services.
  *
  * @param relayIdentity the TURN relay's certificate
  * @param xmppKeys the XMPP certificates

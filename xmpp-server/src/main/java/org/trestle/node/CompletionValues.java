@@ -14,7 +14,9 @@ import org.trestle.node.pki.PkiDirectory;
 import org.trestle.node.pki.PkiException;
 import org.trestle.node.settings.SharedSettings;
 
-/** Supplies argument values for tab completion, from what this node knows without waiting. */
+/**
+ * Supplies argument values for tab completion. It uses only this node's local data, so it never waits for another node.
+ */
 record CompletionValues(
         Cluster cluster, Operators operators, CallBridges callBridges, SharedSettings settings, PkiDirectory files)
         implements Suggestions.Values {

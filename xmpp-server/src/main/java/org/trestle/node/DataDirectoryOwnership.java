@@ -16,8 +16,9 @@ final class DataDirectoryOwnership {
     private DataDirectoryOwnership() {}
 
     /**
-     * Refuses to run as root in another user's data directory. Root is allowed if it already owns the cluster state
-     * there, unless the directory is that of the service that the package installs.
+     * Refuses to run as root in a data directory that belongs to another user. As an exception, root may continue to
+     * use a directory whose cluster state it already owns. The exception does not apply to the data directory of the
+     * packaged system service.
      *
      * @param user the current user
      * @param runCommand the command line that was used

@@ -28,7 +28,7 @@ import org.trestle.node.shell.StartCommand;
  */
 public final class DoctorMain {
     static {
-        Locale.setDefault(Locale.ROOT); // The locale must be set before other classes load; see Main.
+        Locale.setDefault(Locale.ROOT); // Set the locale before libraries load, because they use its digits in file names.
     }
 
     private static final String JSON = "--json";
@@ -95,7 +95,7 @@ public final class DoctorMain {
         return print(json, out, () -> verdict);
     }
 
-    /** Supplies the verdict, or fails with the reason why there is none. */
+    /** Supplies the diagnostic report, or throws an exception that says why the report cannot be produced. */
     @FunctionalInterface
     private interface VerdictSupplier {
         DoctorReport get() throws ConsoleException;

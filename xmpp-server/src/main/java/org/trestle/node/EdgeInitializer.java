@@ -22,7 +22,10 @@ import org.trestle.node.edge.EdgeRecord;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.turn.RelayPlan;
 
-/** Implements {@code trestle edge init}: it creates the configuration file and the key of an edge, and issues its token. */
+/**
+ * Implements {@code trestle edge init}: it creates the configuration file and the key of an edge proxy, and issues the
+ * token with which the cluster enrolls that edge.
+ */
 final class EdgeInitializer {
     /** The configuration option that each command-line option sets. */
     static final Map<String, String> OPTIONS = Map.of(

@@ -27,7 +27,7 @@ import org.trestle.node.shell.ConsoleException;
 /** The entry point of {@code trestle edge}, which runs an edge, and of {@code trestle edge init}, which prepares its enrollment. */
 public final class EdgeMain {
     static {
-        Locale.setDefault(Locale.ROOT); // The locale must be set before other classes load; see Main.
+        Locale.setDefault(Locale.ROOT); // Set the locale before libraries load, because they use its digits in file names.
     }
 
     static final String USAGE = """
@@ -56,7 +56,10 @@ public final class EdgeMain {
     private static final Duration POLL_INTERVAL = Duration.ofSeconds(1);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
 
-    /** A certificate can expire without any change to its files, so it is also checked at this interval. */
+    /**
+     * The number of file polls between two checks of the certificate's validity. The periodic check is needed because a
+     * certificate can expire without any change to its files.
+     */
     private static final int POLLS_PER_CERTIFICATE_CHECK = 3600;
 
     private EdgeMain() {}

@@ -42,7 +42,10 @@ record Installation(@Nullable String home, Map<String, String> environment, long
         return environment.containsKey("TRESTLE_CONTAINER");
     }
 
-    /** Returns the command that starts this node, or on Kubernetes the command that shows why it is not restarted. */
+    /**
+     * Returns the shell command that starts this node. Kubernetes restarts nodes itself, so there the result is a
+     * command that shows the state of the pod.
+     */
     String startCommand(@Nullable Path config, @Nullable Path data) {
         if (isContainer()) {
             return environment.containsKey("KUBERNETES_SERVICE_HOST")

@@ -70,8 +70,8 @@ public final class Main {
     }
 
     /**
-     * Runs the program, and returns exit code 1 after an unexpected exception. Otherwise the remaining threads would
-     * keep a process alive that serves no clients.
+     * Runs the program and returns its exit code, or 1 after an unexpected exception. The exception is caught so that
+     * the caller can exit; the other threads would otherwise keep a broken process alive.
      */
     static int runOrFail(IntSupplier program) {
         try {
@@ -135,7 +135,7 @@ public final class Main {
         if (config.node().tlsProvider() == ServerTls.Provider.JDK) {
             System.setProperty(
                     "io.netty.handler.ssl.noOpenSsl",
-                    "true"); // The selected TLS provider also applies to connections between nodes.
+                    "true"); // Disabling OpenSSL globally makes the connections between nodes use the JDK's TLS too.
         }
         return run(config, err);
     }

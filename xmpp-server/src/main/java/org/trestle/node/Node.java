@@ -98,7 +98,7 @@ final class Node implements AutoCloseable {
                         administration.commands.run(typed, new PkiDirectoryTerminal(terminal, runtime.files)));
         started.add("console", console);
         log.info("node {} runs with its data in {}", config.node().name(), config.data());
-        readiness.start(); // last, because a script that sees READY may run a command immediately
+        readiness.start(); // Report readiness last, because a script may run a command as soon as it sees READY.
     }
 
     @Override

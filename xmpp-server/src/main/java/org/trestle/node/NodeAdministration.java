@@ -69,7 +69,7 @@ import org.trestle.xmpp.policy.DrainingNodes;
 
 /** Builds a node's commands and the remote interfaces that serve them: HTTPS and SSH. */
 final class NodeAdministration {
-    /** The capabilities in start order. */
+    /** The node's subsystems that provide console commands, in start order. */
     final List<Capability> capabilities;
 
     final CommandDispatcher commands;
@@ -114,7 +114,7 @@ final class NodeAdministration {
         WebService.Dependencies webDependencies = webDependencies();
         WebService web = new WebService(webDependencies);
         monitoring.reachability.observe(web.server());
-        // The following capabilities give remote access to the commands of those above, so they start last.
+        // The remote interfaces expose the commands of the subsystems above, so they start last.
         capabilities.add(new WebCapability(web));
         capabilities.add(services.edges.tunnels(options, services, webDependencies));
         capabilities.add(new SharedPortService(new SharedPortService.Dependencies(

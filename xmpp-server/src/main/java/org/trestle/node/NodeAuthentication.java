@@ -90,8 +90,8 @@ final class NodeAuthentication {
     }
 
     /**
-     * Returns the served domains. The configured domain counts from startup, although it is committed only once there
-     * is a leader.
+     * Returns the XMPP domains that this node serves. While the replicated settings contain no domain, the domain in
+     * the configuration file is used, because it cannot be committed until a leader is elected.
      */
     private static List<String> served(SharedSettings settings, NodeConfig config) {
         List<String> names = settings.domainNames();

@@ -44,7 +44,7 @@ import org.trestle.node.web.WebService;
 import org.trestle.node.xmpp.XmppPortService;
 import org.trestle.xmpp.feature.ExternalServices;
 
-/** Builds the node's side of the edges. */
+/** Builds the components with which a node connects to the edge proxies in the DMZ. */
 final class NodeEdges {
     private static final int DEFAULT_HTTPS_PORT = 443;
 
@@ -73,7 +73,8 @@ final class NodeEdges {
                 runtime.loops,
                 turnTables::credentials,
                 runtime.timers::now));
-        // The links close after XMPP has stopped, so that the clients of the edges are handed over like all others.
+        // Shutdown runs in reverse order, so the links to the edge proxies close after XMPP has stopped. Clients that
+        // connect through an edge can thus be handed over to other nodes like direct clients.
         started.add("edge links", links);
         started.add("edge keys", turnTables.onChange(links::refresh));
         control = new EdgeController(
@@ -113,7 +114,10 @@ final class NodeEdges {
                 .toList();
     }
 
-    /** Returns the host names of the nodes: the configured ones, or else those that {@code dns expected} proposes. */
+    /**
+     * Returns the host name of each node. For a node without a valid configured host name, this is the name that the
+     * {@code dns expected} command proposes.
+     */
     private List<String> innerNames() {
         String domain = runtime.settings.domain();
         List<String> names = new ArrayList<>();
@@ -127,7 +131,10 @@ final class NodeEdges {
         return names;
     }
 
-    /** Returns the TURN servers for clients and call bridges, which depend on the requester's side of the edges. */
+    /**
+     * Returns the source of the TURN servers that are offered to clients and call bridges. The offer depends on whether
+     * the requester is inside the network or connects from outside through an edge proxy.
+     */
     ExternalServices relays(ExternalServices ofNodes, ExternalTurnServerStore external) {
         return new EdgeAwareRelays(new EdgeAwareRelays.Parts(
                 new OfferedRelays(ofNodes, external, runtime.timers::now),
@@ -150,8 +157,8 @@ final class NodeEdges {
     }
 
     /**
-     * Returns the origin of the join page that the edges publish, or {@code inside} if there is no edge or no published
-     * name. A host name is preferred to an address.
+     * Returns the URL origin under which the edge proxies publish the web page for joining calls. A published host name
+     * is preferred to an IP address. Returns {@code inside} if there is no edge or no published name.
      */
     @Nullable
     String joinOrigin(@Nullable String inside) {
@@ -192,7 +199,7 @@ final class NodeEdges {
         }
     }
 
-    /** Returns the capability that dials the edges and serves their clients. */
+    /** Returns the subsystem that connects to the edge proxies and serves the client connections that they tunnel. */
     Capability tunnels(NodeOptions options, NodeServices services, WebService.Dependencies web)
             throws ConsoleException {
         PublicHttpServers http = new PublicHttpServers(web, certificates.keys(), this::httpsPort);

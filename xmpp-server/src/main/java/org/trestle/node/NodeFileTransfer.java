@@ -32,7 +32,8 @@ final class NodeFileTransfer implements FileServices {
                         config.data().resolve(UploadService.DIRECTORY), DiskBlobStore.aboveReserve(config.data())),
                 BucketAccess::connectToS3,
                 () -> {
-                    // Links are passed on to other people, so they use the most public address, as join links do.
+                    // Users share download links with other people, so the links use the most public address available:
+                    // the URL for guests, or else the origin that the edge proxies publish, or else this node's own.
                     String guestUrl = guests.get().url();
                     return guestUrl != null && guestUrl.matches("https://[^/]+") ? guestUrl : edges.joinOrigin(own);
                 },
@@ -67,7 +68,7 @@ final class NodeFileTransfer implements FileServices {
         return proxy.isOffered() ? proxy : null;
     }
 
-    /** Returns the given services together with those for file transfer. */
+    /** Returns the external services (XEP-0215) in {@code relays}, extended by the file transfer services. */
     ExternalServices addTo(ExternalServices relays) {
         return new Combined(relays, this);
     }

@@ -22,10 +22,11 @@ import org.trestle.node.web.WebConfig;
 import org.trestle.node.xmpp.XmppConfig;
 
 /**
- * A node's complete, validated configuration: the general options and those of each capability. {@code reference.conf}
+ * A node's complete, validated configuration: the general options and those of each subsystem. {@code reference.conf}
  * documents each option.
  *
- * @param startCommand the command that starts this node, for the remedies that other nodes suggest
+ * @param startCommand the shell command that starts this node, which other nodes include in their advice to the
+ *     operator
  * @param given the options that the file sets, without secrets, for support bundles
  */
 record NodeOptions(

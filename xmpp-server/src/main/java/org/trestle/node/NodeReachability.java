@@ -23,7 +23,10 @@ import org.trestle.turn.probe.ProbeLogin;
 import org.trestle.xmpp.feature.ExternalServices;
 import org.trestle.xmpp.feature.calls.space.GuestPolicyStore;
 
-/** Builds the checks of reachability from outside, and connects them to the traffic that serves as evidence. */
+/**
+ * Builds the checks of whether the node is reachable from outside its network. The checks observe incoming client
+ * connections and TURN traffic as evidence of reachability.
+ */
 final class NodeReachability {
     private static final String PROBE_USER = "outside-probe";
 
@@ -59,8 +62,8 @@ final class NodeReachability {
                                 Stream.ofNullable(runtime.settings.domain()), runtime.settings.domainNames().stream())
                         .distinct()
                         .toList(),
-                // The names that the edges publish are excluded. A node may be unable to reach the public side of an
-                // edge, and the edge diagnostics check those names separately.
+                // Exclude the host names that the edge proxies publish. A node may be unable to reach the public side
+                // of an edge, and the edge diagnostics check those names separately.
                 () -> JoinNameCheck.namesOf(guests.get().url()).stream()
                         .filter(name -> !edges.joinNames().contains(name))
                         .toList(),
@@ -79,7 +82,7 @@ final class NodeReachability {
     }
 
     /**
-     * Describes the edges as targets for the outside probe.
+     * Lists the edge proxies as targets for the probe that tests reachability from outside.
      *
      * @param offered the TURN servers that are offered to outside clients, and the source of the credentials for each
      *     edge
@@ -129,7 +132,7 @@ final class NodeReachability {
         return new EvidenceRoute(store, administrators);
     }
 
-    /** Starts checking the Host headers of the server's requests. */
+    /** Starts observing the Host headers of HTTP requests, which show under which names clients reach this node. */
     void observe(HttpServer server) {
         server.observe(new JoinHostObserver(store)::observe);
     }

@@ -74,7 +74,8 @@ final class NodeRuntime {
         started.add("metrics", metrics::close);
         Logs.meter(metrics);
         started.add("uncaught exceptions", new UncaughtExceptions(new TaskMonitor("threads", metrics)));
-        // A periodic task that throws is not scheduled again, so this alarm stays until the node is restarted.
+        // A timer task that throws raises an alarm. A periodic task is not scheduled again after an exception, so the
+        // alarm stays until the node is restarted.
         timers = new SystemTimers(loop, new TaskMonitor("timers", metrics)::failed);
 
         StoreFeed records = new StoreFeed(config.data().resolve("store"));
@@ -85,7 +86,7 @@ final class NodeRuntime {
         // the work that does not need the cluster.
         pages = new PageFiles();
         TurnTls.load();
-        Capabilities.described(); // This call loads and links the classes of all commands in advance.
+        Capabilities.described(); // The result is unused; the call preloads the classes of all console commands.
         cluster = await(opening);
         started.add("cluster", () -> await(cluster.close()));
         settings = new SharedSettings(cluster.tables());

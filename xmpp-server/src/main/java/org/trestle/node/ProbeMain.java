@@ -17,7 +17,7 @@ import org.trestle.node.shell.Invocation;
 /** The entry point of {@code trestle probe outside}, which runs on a machine that has no node. */
 public final class ProbeMain {
     static {
-        Locale.setDefault(Locale.ROOT); // see Main
+        Locale.setDefault(Locale.ROOT); // Set the locale before libraries load, because they use its digits in file names.
     }
 
     private ProbeMain() {}
@@ -25,7 +25,7 @@ public final class ProbeMain {
     /** @param args the words after {@code probe} */
     public static void main(String[] args) throws IOException {
         if (LoggerFactory.getLogger(Logger.ROOT_LOGGER_NAME) instanceof ch.qos.logback.classic.Logger root) {
-            root.setLevel(Level.OFF); // the first line of output must be the cause
+            root.setLevel(Level.OFF); // Suppress log output, so that the output begins with the probe's result.
         }
         System.exit(run(Main.decodeArguments(args), Main.utf8(FileDescriptor.out)));
     }
@@ -33,7 +33,8 @@ public final class ProbeMain {
     static int run(List<String> args, PrintStream out) throws IOException {
         List<String> typed = new ArrayList<>(List.of("probe"));
         typed.addAll(args);
-        // The other commands are listed so that the remedies that name them get the prefix "trestle".
+        // Only the probe can run here. The other commands are registered so that the output recognizes them in its
+        // advice and prefixes them with "trestle".
         List<ConsoleCommand<?>> commands =
                 new ArrayList<>(Capabilities.described().commands());
         ConsoleCommand<?> probe = OutsideProbeCommand.command();

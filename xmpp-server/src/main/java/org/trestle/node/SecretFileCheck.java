@@ -16,8 +16,8 @@ final class SecretFileCheck {
     }
 
     /**
-     * Returns the warning or null. {@code user} is the user of this process, which must still be able to read the file
-     * after the suggested fix.
+     * Returns a warning if {@code file} is world-readable, and otherwise null. The warning suggests a command that
+     * keeps the file readable for {@code user}, the user of this process.
      */
     static @Nullable String warning(Path file, String user) {
         boolean own;

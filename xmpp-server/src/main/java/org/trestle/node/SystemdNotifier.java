@@ -18,8 +18,8 @@ final class SystemdNotifier {
     private SystemdNotifier() {}
 
     /**
-     * Returns the exit code for an invalid configuration. It is 1, unless the unit asks for a distinct code in order
-     * to avoid useless restarts.
+     * Returns the exit code for an invalid configuration: 1 by default, or 78 (EX_CONFIG) if the systemd unit sets
+     * {@code TRESTLE_EX_CONFIG=1}. The distinct code lets systemd avoid useless restarts.
      */
     static int configurationExitCode() {
         return "1".equals(System.getenv("TRESTLE_EX_CONFIG")) ? EX_CONFIG : 1;

@@ -50,7 +50,7 @@ import org.trestle.turn.relay.AlternateServers;
  */
 public final class TurnMain {
     static {
-        Locale.setDefault(Locale.ROOT); // The locale must be set before other classes load; see Main.
+        Locale.setDefault(Locale.ROOT); // Set the locale before libraries load, because they use its digits in file names.
     }
 
     private static final Logger log = LoggerFactory.getLogger(TurnMain.class);

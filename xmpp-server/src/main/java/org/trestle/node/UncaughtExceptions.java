@@ -6,8 +6,9 @@ import org.slf4j.LoggerFactory;
 import org.trestle.cluster.budget.TaskMonitor;
 
 /**
- * Logs every exception that ends a thread or a task of an executor, and raises an alarm that stays until the node is restarted.
- * The JVM would print it to standard error, outside the log and its rate limit.
+ * Logs every uncaught exception in a thread or an executor task, and raises an alarm that stays until the node is
+ * restarted. Without this handler, the JVM would print the exception to standard error, bypassing the log and its rate
+ * limit.
  */
 final class UncaughtExceptions implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(UncaughtExceptions.class);

@@ -31,8 +31,8 @@ public interface PortService {
     List<String> protocols();
 
     /**
-     * Returns whether this service loses to another one when a client offers the ALPN protocols of both. Some clients
-     * of other protocols also offer HTTP, in order to resemble browsers.
+     * Returns whether this service has the lower priority when a client offers the ALPN protocols of two services. This
+     * is needed because some clients of other protocols also offer HTTP, in order to resemble browsers.
      */
     default boolean yields() {
         return false;
@@ -49,7 +49,8 @@ public interface PortService {
     SslContext tls();
 
     /**
-     * Whether a client without ALPN should get this service, because only this service's certificate matches.
+     * Returns whether this service should receive a client that offers no ALPN protocol. That is the case if only this
+     * service's certificate covers the host that the client asked for.
      *
      * @param serverName the SNI name (RFC 6066 3), or null
      * @param address the address that the client connected to

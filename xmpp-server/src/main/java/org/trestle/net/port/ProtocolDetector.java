@@ -184,7 +184,8 @@ final class ProtocolDetector extends ByteToMessageDecoder {
     private void handedOver(Channel channel) {
         connection.decided();
         if (channel.pipeline().context(this) != null) {
-            // Reading is enabled first, because the service may disable it again when it receives the buffered bytes.
+            // Enable reading before this handler is removed. The removal passes the buffered bytes to the service,
+            // which may then disable reading again.
             channel.config().setAutoRead(true);
             channel.pipeline().remove(this);
         }
@@ -200,16 +201,16 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         if (phase == Phase.LISTENING) {
             super.channelReadComplete(ctx);
         } else {
-            // The superclass would request more input, because it has produced no message.
+            // Bypass ByteToMessageDecoder, which would request more input because no message has been decoded.
             ctx.fireChannelReadComplete();
         }
     }
 
     @Override
-    @SuppressWarnings("deprecation") // This method is the handler for inbound errors.
+    @SuppressWarnings("deprecation") // Netty deprecates this method only for handlers that are not inbound.
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
-        // The superclass wraps exceptions in DecoderException, so an internal error must be distinguished from invalid
-        // input.
+        // ByteToMessageDecoder wraps every exception in a DecoderException, so only the cause shows whether this is an
+        // internal error or invalid input.
         boolean internal = cause.getCause() instanceof RuntimeException || cause.getCause() instanceof Error;
         if (cause instanceof IOException || (cause instanceof DecoderException && !internal)) {
             LOG.debug("connection lost: peer={} why={}", connection.peer(), reason(cause));

@@ -72,8 +72,9 @@ public final class SharedPort {
     }
 
     /**
-     * Serves a connection that was established elsewhere, such as one that an edge tunnels. Must be called on the connection's event
-     * loop, while the connection is open. A PROXY header is accepted only if the peer is a direct one.
+     * Serves a connection that this port did not accept itself, such as one that is tunneled from an edge proxy. Must
+     * be called on the connection's event loop, while the connection is open. A PROXY protocol header is accepted only
+     * on a connection that is not tunneled.
      */
     public void adopt(Channel channel, ConnectionPeer peer) {
         initializer.enter(channel, peer);
@@ -152,7 +153,8 @@ public final class SharedPort {
             channel.pipeline().addLast(guard.watch(new ProtocolDetector(connection, false)));
             open.add(channel);
             if (portState.admission().closed()) {
-                // The port was closed concurrently, and the closing thread may have missed this connection.
+                // Another thread has closed the port and may have missed this new connection, so close the connection
+                // here.
                 channel.close();
             }
         }
@@ -173,7 +175,7 @@ public final class SharedPort {
         return portState.counters();
     }
 
-    /** Returns the counters for accepted, refused and displaced connections. */
+    /** Returns the counters for connections that were accepted, refused, or closed to make room for a new one. */
     public EventCounters<Admission.Event> arrivals() {
         return portState.arrivals();
     }

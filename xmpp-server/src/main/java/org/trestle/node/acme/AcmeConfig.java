@@ -72,7 +72,7 @@ public record AcmeConfig(
                 return directory;
             }
         } catch (IllegalArgumentException noUrl) {
-            // The error is reported below.
+            // The statement below reports the invalid option.
         }
         throw options.invalid(
                 ACME + "directory", "the URL of an ACME directory, such as https://ca.example.com/directory");

@@ -44,8 +44,9 @@ public final class AcmeNames {
     }
 
     /**
-     * Returns the names that the certificate should have: the configured ones or, by default, the domains without their
-     * own certificate and each node's public name or host name. The contributed names follow in both cases.
+     * Returns the DNS names that the certificate should cover. These are the names in {@code trestle.acme.names}. If
+     * that option is empty, they are the XMPP domains that have no certificate of their own, and each node's public
+     * name or host name. Names that other subsystems have registered are appended in both cases.
      */
     List<String> wanted() {
         Set<String> names = new LinkedHashSet<>(configured());
@@ -58,7 +59,7 @@ public final class AcmeNames {
             settings.domains().stream()
                     .filter(domain -> domain.identity() == null)
                     .forEach(domain -> found.add(domain.name()));
-            // Other servers check the certificate for the room service too.
+            // Include the MUC service's domain, because federated servers verify the certificate against that name too.
             FederatedDomains.of(cluster.tables(), List.copyOf(found)).stream()
                     .filter(name -> !settings.domainNames().contains(name))
                     .forEach(found::add);
@@ -90,9 +91,9 @@ public final class AcmeNames {
     }
 
     /**
-     * Returns whether an order should try to keep a name of the current certificate that {@link #wanted} does not list.
-     * Programs may still check the certificate for it: Jicofo for an internal domain of Jitsi Meet, and a call bridge
-     * for the host name of a node.
+     * Returns whether the next order should try to keep a name that is in the current certificate but not in
+     * {@link #wanted}. This applies to Jitsi Meet's internal domains and to the nodes' host names, because Jicofo and
+     * call bridges may still verify the certificate against them.
      */
     boolean isRetained(String name) {
         return config.names().isEmpty()
@@ -102,7 +103,10 @@ public final class AcmeNames {
                                         HostNames.ascii(peer.client().host()).equals(name)));
     }
 
-    /** Returns whether a name is used only between programs, and is therefore not ordered unless it is configured. */
+    /**
+     * Returns whether a name is internal, such as a name without a dot or a Kubernetes service name. An internal name
+     * is included in the certificate only if it is configured explicitly.
+     */
     public boolean isInternal(String name) {
         return name.indexOf('.') < 0 || hasSuffix(name, INTERNAL_SUFFIXES) || isJitsiSubdomain(name);
     }

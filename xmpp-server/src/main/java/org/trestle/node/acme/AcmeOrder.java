@@ -46,8 +46,9 @@ import org.trestle.node.pki.PkiFile;
 import org.trestle.node.shell.ConsoleException;
 
 /**
- * Obtains one certificate from a CA. It blocks. The order is replicated before its certificate is requested, so that a
- * failed download or a crash does not use up the CA's limit on duplicate certificates.
+ * Obtains one certificate from a CA, blocking the calling thread. The order is saved in the replicated state before the
+ * certificate is requested, so that it can be resumed after a failed download or a crash. A new order would count
+ * against the CA's limit on duplicate certificates.
  */
 final class AcmeOrder {
     private static final Logger log = LoggerFactory.getLogger(AcmeOrder.class);
@@ -116,7 +117,10 @@ final class AcmeOrder {
         }
     }
 
-    /** Completes an order that an earlier attempt finalized. Returns false if there is none, or if the CA has lost it. */
+    /**
+     * Resumes the stored order of an earlier attempt that did not get to download its certificate. Returns false if
+     * there is no such order or if it cannot be resumed.
+     */
     private boolean resume(Session session)
             throws AcmeException, AcmeFailure, ConsoleException, InterruptedException, IOException {
         FinalizedOrder finalized = dependencies.rows().finalized();
@@ -150,7 +154,7 @@ final class AcmeOrder {
                     GeneralSecurityException, IOException {
         Map<String, AcmeFailure> omitted = new LinkedHashMap<>();
         List<String> names = new ArrayList<>(plan.names());
-        // Each round either returns or removes at least one name.
+        // The loop terminates, because each iteration either returns or removes at least one name from the order.
         while (!Set.copyOf(names).equals(plan.current())) {
             Map<String, AcmeFailure> failures = new LinkedHashMap<>();
             Order order = null;
@@ -203,8 +207,8 @@ final class AcmeOrder {
             try {
                 return login.newOrder().domains(names).replaces(replaces).create();
             } catch (AcmeServerException | AcmeProtocolException refused) {
-                // The CA may refuse the reference to the previous certificate if that is already marked as replaced, or
-                // lacks the authority key identifier.
+                // Retry below without naming the certificate that is replaced (RFC 9773). The CA may refuse that
+                // reference if the old certificate is already marked as replaced, or has no authority key identifier.
                 log.debug("ordering without a predecessor: {}", refused.getMessage());
             }
         }
@@ -239,7 +243,7 @@ final class AcmeOrder {
         complete(order, finalized);
     }
 
-    /** Requests the certificate unless that has been done, and downloads it. */
+    /** Finalizes the order if it is not finalized yet, and then downloads and stores the certificate. */
     private void complete(Order order, FinalizedOrder finalized)
             throws AcmeException, AcmeFailure, ConsoleException, InterruptedException {
         if (order.getStatus() == Status.READY) {

@@ -75,7 +75,10 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
     /** The earliest time of the next check after a local failure, so that the CA is not contacted again immediately. */
     private Instant nextCheck = Instant.EPOCH;
 
-    /** The fingerprint of the order plan that this node attempted last. */
+    /**
+     * The fingerprint of the {@link OrderPlan} (the description of the certificate to order) of this node's last
+     * attempt.
+     */
     private String lastAttempted = "";
 
     /** The event that started a check of the certificate. */
@@ -88,10 +91,11 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
     }
 
     /**
-     * The dependencies.
+     * The dependencies of the renewer.
      *
      * @param shared whether this node has a shared port for TLS-ALPN-01
-     * @param wanted whether this node would use the certificate, because it has no other
+     * @param wanted whether this node needs the ACME certificate, which is the case if no other certificate is
+     *     installed or configured
      * @param renewed called on the state machine thread when a new certificate is stored
      */
     public record Dependencies(
@@ -122,8 +126,8 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
     }
 
     /**
-     * Adds the names of another capability to the certificate. A change in them leads to a new order, and a name that
-     * the CA does not validate is omitted with an alarm. Thread-safe.
+     * Registers a source of additional DNS names for the certificate. A change in these names triggers a new order. A
+     * name that the CA does not validate is omitted, and an alarm is raised. Thread-safe.
      *
      * @param contributor returns DNS names; it must be thread-safe, and must derive them from the replicated state,
      *     because nodes that disagree would replace each other's certificates
@@ -220,7 +224,7 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
                 monitor.succeeded();
             }
         } catch (AcmeFailure exception) {
-            monitor.succeeded(); // An order that the certificate authority refuses has its own alarm.
+            monitor.succeeded(); // A refusal by the CA has its own alarm, so it does not count as a failure of this task.
         } catch (ConsoleException | PkiException unusable) {
             nextCheck = dependencies.clock().get().plus(INITIAL_BACKOFF);
             log.warn("cannot order a certificate at the moment: {}", unusable.getMessage());
@@ -228,7 +232,7 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
         } catch (RuntimeException unexpected) {
-            // An exception would cancel the periodic task.
+            // Log the exception instead of rethrowing it, which would cancel the periodic task.
             nextCheck = dependencies.clock().get().plus(INITIAL_BACKOFF);
             log.error("ACME certificate order failed: internal error; will retry", unexpected);
             monitor.failed(unexpected);
@@ -253,17 +257,16 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
             }
             boolean abandoned = now.isAfter(before.next().plus(AcmeOrder.ORDER_TIMEOUT)) && now.isAfter(before.until());
             if (!before.problem().isEmpty() && (before.by().equals(self) || abandoned)) {
-                // The failed order has become unnecessary, for example because its domain was removed. The node that
-                // placed it clears it at once. Other nodes do so only once it is abandoned, because the ordering node
-                // may have newer options or renewal information.
+                // Clear the status of a failed order that is no longer needed, for example because its domain was
+                // removed. The node that placed the order clears it immediately. Other nodes wait until the retry is
+                // overdue, because the ordering node may have newer options or renewal information.
                 Await.done(dependencies.rows().clearOrder(), Await.CHANGE_TIMEOUT);
             }
             return;
         }
         String fingerprint = plan.fingerprint(dependencies.config().directory().toString());
-        // The backoff does not apply if the failed order had a different plan. This node skips the backoff only once
-        // for each of its plans, because nodes with different plans would otherwise take turns ordering without a
-        // pause.
+        // Skip the backoff if this order's plan differs from that of the failed order. Each node skips it only once per
+        // plan; otherwise two nodes with different plans would take turns ordering without a pause.
         boolean newPlan = !fingerprint.equals(before.plan()) && !fingerprint.equals(lastAttempted);
         if (trigger == Trigger.TIMER && !newPlan && now.isBefore(before.next())) {
             return;
@@ -288,7 +291,7 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
             return;
         }
         lastAttempted = fingerprint;
-        OrderPlan confirmed = plan(trigger); // Another node may just have obtained the certificate.
+        OrderPlan confirmed = plan(trigger); // Check again, because another node may just have obtained the certificate.
         if (confirmed == null) {
             Await.done(dependencies.rows().clearOrder(), Await.CHANGE_TIMEOUT);
         } else {
@@ -357,8 +360,8 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
     }
 
     /**
-     * Returns a problem if the last order failed, and another if a node with different ACME options has obtained the
-     * certificate. Thread-safe.
+     * Returns the current ACME problems. There are two kinds: the last order failed, or a node with different ACME
+     * options obtained the certificate. Thread-safe.
      */
     public List<CertificateProblem> concerns() {
         List<CertificateProblem> concerns = new ArrayList<>();

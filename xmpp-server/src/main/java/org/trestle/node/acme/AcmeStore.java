@@ -67,8 +67,8 @@ public final class AcmeStore {
      */
     record FinalizedOrder(String directory, String location, List<String> names, KeyPair key, Instant at) {}
 
-    /** The row of the certificate. Earlier releases stored no origin. */
-    @SuppressWarnings("ArrayRecordComponent") // The rows are never compared.
+    /** The stored private key and certificate chain. The origin is null in rows that earlier releases wrote. */
+    @SuppressWarnings("ArrayRecordComponent") // equals() is never called, so array components are harmless.
     private record CertificateRow(
             byte[] key, byte[] chain, @Nullable Origin origin) {
         static CertificateRow decode(Row row) {
@@ -160,7 +160,8 @@ public final class AcmeStore {
         X509Certificate certificate = stored.identity(now).certificate();
         Origin origin = stored.origin();
         if (origin == null) {
-            // An earlier release obtained the certificate, with the account that is still stored.
+            // Earlier releases stored no origin. Derive it from the certificate and from the stored account, with which
+            // the certificate was ordered.
             Account account = account();
             origin = new Origin(
                     account == null ? "" : account.directory(),
@@ -229,8 +230,8 @@ public final class AcmeStore {
     }
 
     /**
-     * Replaces the account. If the stored certificate has no {@link Origin}, {@link #issued} derives one from the
-     * current account, so the same change stores that origin before the account is lost.
+     * Replaces the stored ACME account. A certificate without a stored {@link Origin} gets its origin from the current
+     * account (see {@link #issued}). That origin is therefore saved in the same change, before the old account is lost.
      */
     CompletionStage<Tables.Outcome> account(Account account, Instant now) throws PkiException {
         Change.Builder change = Change.of().put(TABLE, ACCOUNT, FORMAT.write(out -> {

@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param names the names to request
  * @param required the names that must be validated; any other name is omitted if the CA does not validate it
- * @param current the names of the current certificate if only a difference in names justifies the order, otherwise
- *     empty
+ * @param current the names in the current certificate if the order is needed only because the names have changed;
+ *     otherwise empty
  * @param replaces the current certificate if the same CA issued it (RFC 9773 section 5)
  */
 record OrderPlan(

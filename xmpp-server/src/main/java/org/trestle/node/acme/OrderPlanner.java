@@ -62,7 +62,8 @@ final class OrderPlanner {
             return new OrderPlan(Reason.DIRECTORY_CHANGED, all, required, Set.of(), null);
         }
         if (!urgent) {
-            // A temporary failure, such as a node that is down, must not remove a name from the certificate.
+            // Require the wanted names that the current certificate already has, so that a temporary validation
+            // failure, such as a node that is down, does not drop them.
             wanted.stream().filter(present::contains).forEach(required::add);
         }
         if (requested || !now.isBefore(schedule.update(current, now))) {

@@ -111,7 +111,8 @@ final class RenewalSchedule {
             if (seconds <= 0) {
                 throw new AcmeProtocolException("the suggested window does not end after its start");
             }
-            // The serial number is random, and gives the same point in the window on every node and at every poll.
+            // Choose the renewal time within the CA's window from the certificate's serial number. The number is
+            // random, yet gives the same time on every node and at every poll.
             Instant renewAt = start.plusSeconds(
                     Math.floorMod(certificate.getSerialNumber().longValue(), seconds));
             if (!renewAt.equals(unchanged.renewAt())) {
