@@ -30,10 +30,10 @@ public final class BackupCommands implements Capability {
     private final Dependencies dependencies;
 
     /**
-     * The dependencies.
+     * The dependencies of the backup commands.
      *
      * @param own this node's local files
-     * @param guests whether an account is a guest account, which expires automatically
+     * @param guests tests whether an account is a guest account, which expires automatically
      */
     public record Dependencies(
             Cluster cluster,

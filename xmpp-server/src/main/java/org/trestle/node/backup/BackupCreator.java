@@ -25,9 +25,15 @@ import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.settings.NodeState;
 import org.trestle.node.shell.ConsoleException;
 
-/** Creates backups from this node's tables at one log index and the local files of every node that responds. */
+/**
+ * Creates backups. A backup contains this node's replicated tables as of one log index, and the local files of every
+ * node that responds.
+ */
 public final class BackupCreator {
-    /** The RPC that fetches a node's local files. A node that answers it also supports rollbacks. */
+    /**
+     * The name of the RPC that fetches a node's local files for a backup. A response also shows that the node's version
+     * supports rollbacks.
+     */
     private static final String FILES = "backup-files";
 
     private static final String NO_FILES = "";
@@ -75,7 +81,10 @@ public final class BackupCreator {
         }
     }
 
-    /** Includes a section in every backup, and restores it from those that have it. */
+    /**
+     * Registers a section, which is bulk data outside the replicated tables, such as archives. The section is then
+     * saved in new backups, and restored from backups that contain it.
+     */
     public void add(BackupSection section) {
         sections.add(section);
     }

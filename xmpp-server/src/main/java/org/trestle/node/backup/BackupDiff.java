@@ -20,8 +20,8 @@ import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.muc.maintenance.RoomBackup;
 
 /**
- * Finds the writes that make the tables equal to a backup. Both are read once, in the same order. Only the rooms, the
- * guests and the accounts to remove are held in memory.
+ * Computes the writes that make the replicated tables equal to a backup. The tables and the backup are each read once,
+ * in the same order. Only the rooms, the guest accounts and the accounts to remove are held in memory.
  */
 final class BackupDiff {
     private final TablesImage now;
@@ -63,7 +63,8 @@ final class BackupDiff {
             left.remove(backup.table());
             tracksDeletions |= backup.table().equals(DeletedNames.MIGRATIONS);
             if (!BackupTables.isSaved(backup.table())) {
-                // Backups of earlier releases contain live state, such as the occupants of rooms.
+                // Skip this table. Backups from earlier releases contain transient state, such as room occupants, which
+                // must not be restored.
                 readTable(backup, row -> {});
             } else if (RoomBackup.isRoomTable(backup.table())) {
                 readTable(backup, rooms::add);
@@ -83,7 +84,10 @@ final class BackupDiff {
         occupiedRooms = plan.occupiedRooms();
     }
 
-    /** Returns the writes to rooms with occupants. {@link #find} leaves them to {@link #restoreOccupiedRooms}. */
+    /**
+     * Returns the writes that affect rooms with occupants. {@link #find} only collects these writes;
+     * {@link #restoreOccupiedRooms} applies them.
+     */
     List<Change.Op> occupiedRooms() {
         return occupiedRooms;
     }
@@ -155,8 +159,8 @@ final class BackupDiff {
             put(saved);
         }
         if (running && BackupTables.holdsNames(saved.table()) && now.get(DeletedNames.TABLE, saved.key()) != null) {
-            // The deleted account or call bridge is restored, so a pending cleanup of its name must not remove the
-            // restored affiliations.
+            // The rollback restores this deleted account or call bridge. Cancel the pending cleanup of its name, which
+            // would remove the restored affiliations.
             sink.accept(new Change.Op(DeletedNames.TABLE, saved.key(), new byte[0], true, Change.ANY));
         }
     }

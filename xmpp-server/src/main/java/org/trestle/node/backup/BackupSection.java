@@ -34,7 +34,10 @@ public interface BackupSection {
     /** Returns the name in the file, which is also the plural noun and JSON name of the count, such as {@code storedRecords}. */
     String name();
 
-    /** Returns whether there is nothing to save. A backup without sections can be read by releases that have none. */
+    /**
+     * Returns whether this section has no data to save. Empty sections are omitted, because releases without support
+     * for sections can read only a backup that has none.
+     */
     boolean isEmpty() throws ConsoleException;
 
     /** Writes the data of the owners for which {@code isSaved} holds. */
@@ -49,6 +52,9 @@ public interface BackupSection {
      */
     void restore(EntryReader in) throws IOException, ConsoleException;
 
-    /** Deletes the data of a room that a rollback has removed. Accounts are cleaned up as after any other deletion. */
+    /**
+     * Deletes this section's data for a room that a rollback has removed. Accounts need no such method, because the
+     * normal cleanup after an account deletion removes their data.
+     */
     default void deleteRoom(String room) throws ConsoleException {}
 }

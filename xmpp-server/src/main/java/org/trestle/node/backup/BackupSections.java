@@ -33,8 +33,9 @@ final class BackupSections {
     }
 
     /**
-     * Returns a filter that excludes temporary rooms, and the accounts and rooms that were created after the tables were
-     * captured. A user who takes such a name after a restore must not inherit their data.
+     * Returns a filter that selects the accounts and rooms whose data is saved in a backup. It excludes temporary
+     * rooms, and accounts and rooms that were created after the tables were captured. A restore does not recreate
+     * those, and a user who later takes the same name must not inherit their data.
      */
     static Predicate<String> savedOwners(TablesImage saved, Tables current) {
         Set<String> rooms = new HashSet<>();
@@ -48,7 +49,7 @@ final class BackupSections {
         return tables.get(BackupTables.ACCOUNTS, owner) != null || tables.get(RoomBackup.ROOMS, owner) != null;
     }
 
-    /** Refuses a backup with a section that nothing on this node could restore. */
+    /** Rejects a backup that contains a section for which no {@link BackupSection} is registered on this node. */
     void requireKnown(BackupFile file) throws ConsoleException {
         for (String name : file.summary().sections().keySet()) {
             if (sections.stream().noneMatch(section -> section.name().equals(name))) {
@@ -64,7 +65,11 @@ final class BackupSections {
         }
     }
 
-    /** Brings the sections in line with a rollback that has changed the tables from {@code before} to {@code after}. */
+    /**
+     * Updates the bulk data, such as archives, after a rollback has changed the tables from {@code before} to
+     * {@code after}. It deletes the data of removed rooms, and restores the data of the accounts and rooms that the
+     * rollback has recreated.
+     */
     void rollBack(BackupFile file, TablesImage before, TablesImage after) throws ConsoleException, IOException {
         for (Iterator<Row> rooms = before.rows(RoomBackup.ROOMS); rooms.hasNext(); ) {
             String room = rooms.next().key();

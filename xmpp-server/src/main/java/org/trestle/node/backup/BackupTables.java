@@ -16,18 +16,27 @@ final class BackupTables {
 
     private BackupTables() {}
 
-    /** Whether a backup contains the table. A table that this release does not know is treated as live state. */
+    /**
+     * Returns whether backups include the table. Tables of transient state and tables that this release does not know
+     * are excluded.
+     */
     static boolean isSaved(String table) {
         TableKind kind = TableCatalog.kindOf(table);
         return kind != null && kind != TableKind.LIVE_STATE;
     }
 
-    /** Whether a rollback leaves the rows of the table unchanged as long as their account exists. */
+    /**
+     * Returns whether a rollback keeps the table's current rows. Rows that belong to an account are kept only if that
+     * account still exists.
+     */
     static boolean isPreservedOnRollback(String table) {
         return TableCatalog.kindOf(table) == TableKind.DURABLE_STATE;
     }
 
-    /** Whether the keys of the table are names that can hold affiliations and subscriptions. */
+    /**
+     * Returns whether the table's keys name accounts or call bridges, which can have room affiliations and
+     * subscriptions.
+     */
     static boolean holdsNames(String table) {
         return table.equals(ACCOUNTS) || table.equals("callbridges");
     }

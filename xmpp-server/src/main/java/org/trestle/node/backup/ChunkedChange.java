@@ -33,7 +33,10 @@ final class ChunkedChange {
     private int chunks;
     private int total;
 
-    /** Throws, with a message for the operator, unless all members support staged changes. */
+    /**
+     * Checks that all members support changes that are staged in chunks, and otherwise throws an exception with a
+     * message for the operator.
+     */
     @FunctionalInterface
     interface Precondition {
         void check() throws ConsoleException;
@@ -42,8 +45,8 @@ final class ChunkedChange {
     /**
      * Creates an empty change.
      *
-     * @param atomic whether the change must be atomic. If it need not be, as in a cluster without clients, each chunk
-     *     is committed separately, so the whole change is never in memory.
+     * @param atomic whether all chunks must take effect together. If false, each chunk is committed separately, so the
+     *     whole change is never in memory; this suits a cluster that has no clients yet.
      */
     ChunkedChange(Tables tables, boolean atomic, Precondition ready) {
         this.tables = tables;

@@ -47,7 +47,8 @@ final class NodeFilesRestorer {
             return List.of("the backup has no certificate of " + member.name()
                     + ", which did not respond when it was made; install one with \"xmpp certs\"");
         }
-        // Another host's listening addresses and DNS resolvers would not work on this one.
+        // Listening addresses and DNS resolvers are restored only if this host has the former member's address, because
+        // they would not work elsewhere.
         boolean sameAddress = own.address().equals(member.address());
         attempt("the files of \"pki list\"", () -> area(files));
         attempt("the settings of this node", () -> settings(files, sameAddress));
@@ -73,8 +74,8 @@ final class NodeFilesRestorer {
     }
 
     /**
-     * Restores the XMPP certificate. A certificate that the former member's configuration file named is restored only
-     * if this node's configuration names none.
+     * Restores the XMPP certificate of the member that this node replaces. If that certificate came from the member's
+     * configuration file, it is restored only if this node's configuration file specifies no certificate.
      */
     private void certificate(Map<String, byte[]> files, boolean sameAddress)
             throws ConsoleException, IOException, PkiException {
@@ -89,8 +90,8 @@ final class NodeFilesRestorer {
                 }
                 return;
             }
-            // The former member's self-signed certificate is restored as an installed certificate. As this node's own
-            // self-signed certificate it would be regenerated, because it names another host.
+            // Restore the former member's self-signed certificate as if an operator had installed it. If it were stored
+            // as self-signed, this node would regenerate it, because it names another host.
             found = found == null ? install(files, Source.XMPP_SELF_SIGNED) : found;
         }
         if (found != null) {

@@ -76,7 +76,7 @@ final class RestoreProcedure {
                 .toList();
     }
 
-    /** Returns the former member that this node replaces. */
+    /** Returns the member in the backup whose place this node takes. */
     private BackupManifest.Member former(Request request, BackupManifest contents) throws ConsoleException {
         String named = request.option(AS);
         List<BackupManifest.Member> members = contents.members();

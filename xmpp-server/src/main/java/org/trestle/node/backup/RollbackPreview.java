@@ -63,7 +63,7 @@ final class RollbackPreview {
     void count(Change.Op op) {
         if (BackupTables.isPreservedOnRollback(op.table())
                 && BackupTables.owner(op.table(), op.key()).isEmpty()) {
-            // Tombstones and room history are not counted, because they change only together with a row that is
+            // Do not count tombstones and room history. They change only together with their account or room, which is
             // counted.
             return;
         }

@@ -132,8 +132,8 @@ final class RollbackProcedure {
             differences.restoreOccupiedRooms(tables);
         }
         if (!tracksDeletions) {
-            // The rooms of an older backup may refer to deleted accounts. Deleting this marker starts the search for
-            // such references.
+            // A backup from an earlier release may contain rooms that refer to deleted accounts. Delete the migration
+            // marker, so that the cleanup of such references runs again.
             Await.done(
                     tables.commit(Change.of()
                             .delete(DeletedNames.MIGRATIONS, DeletedNames.TRACKED)

@@ -28,14 +28,20 @@ public record BridgeConfig(
         Path janus,
         int participants,
         @Nullable Path data) {
-    /** How the bridge carries media. {@code AUTO} is Janus if it can run on this host, and the mesh otherwise. */
+    /**
+     * How the bridge carries media: through the Janus media server, or directly between the participants (mesh).
+     * {@code AUTO} selects Janus if it can run on this host, and the mesh otherwise.
+     */
     public enum MediaChoice {
         AUTO,
         JANUS,
         MESH
     }
 
-    /** A larger call would exceed the size limit for the session description of a receiving connection. */
+    /**
+     * The highest value of the option for participants per call. In a larger call, the SDP that lists all streams for
+     * one receiver would exceed its size limit.
+     */
     private static final int MAX_PARTICIPANTS = 40;
 
     private static final int COMPONENT_PORT = 5223;

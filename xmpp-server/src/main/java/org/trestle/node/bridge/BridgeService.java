@@ -86,7 +86,9 @@ public final class BridgeService implements AutoCloseable {
         calls = new CallRegistry(link, secret, media, System::nanoTime);
     }
 
-    /** Returns the Janus to run, or null for the mesh. */
+    /**
+     * Returns the Janus installation to run, or null if media is to flow directly between the participants (mesh mode).
+     */
     private static @Nullable JanusInstallation findJanus(BridgeConfig config) throws ConfigurationException {
         String warning = Files.exists(config.janus()) ? SystemJanusCheck.warning(Path.of("/proc/net")) : null;
         if (warning != null) {
@@ -127,8 +129,8 @@ public final class BridgeService implements AutoCloseable {
     }
 
     /**
-     * A heartbeat does not wait for the previous answer, which is slow during an election. One that gets no answer is
-     * ignored, because the link logs the failure of its connection.
+     * Sends a heartbeat to the cluster without waiting for the answer to the previous one, which is slow during a
+     * leader election. A missing answer is ignored, because the link already logs connection failures.
      */
     private void heartbeat() {
         calls.heartbeat().thenAccept(this::answered);

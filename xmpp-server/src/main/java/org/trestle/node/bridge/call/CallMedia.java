@@ -9,7 +9,7 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
  * on the bridge's event loop and must not block.
  */
 public interface CallMedia {
-    /** Returns whether the media server has reached its limit of participants in all calls together. */
+    /** Returns whether the media server has reached its limit on the total number of participants across all calls. */
     default boolean isSaturated() {
         return false;
     }
@@ -20,7 +20,10 @@ public interface CallMedia {
     /** Called when a participant's microphone or video state has changed, also when the owner has muted the participant. */
     default void updated(CallParticipant participant) {}
 
-    /** Called when a participant has left or was removed. A rejoin is a departure followed by the join of a new object. */
+    /**
+     * Called when a participant has left or was removed. For a rejoin, this method is called first, and then
+     * {@link #joined} with a new {@link CallParticipant}.
+     */
     default void left(CallParticipant participant) {}
 
     /**

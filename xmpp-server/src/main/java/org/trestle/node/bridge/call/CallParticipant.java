@@ -3,7 +3,7 @@ package org.trestle.node.bridge.call;
 import org.trestle.xmpp.feature.calls.live.AdmissionTicket;
 import org.trestle.xmpp.jid.FullJid;
 
-/** One stay of a client in a call, from its join until it leaves or rejoins. Confined to the bridge's event loop. */
+/** A client's session in a call, from its join until it leaves or rejoins. Confined to the bridge's event loop. */
 public final class CallParticipant {
     private final FullJid jid;
     private final AdmissionTicket ticket;
@@ -26,7 +26,7 @@ public final class CallParticipant {
         return ticket.nickname();
     }
 
-    /** Returns an ID of this stay, which changes with every rejoin. */
+    /** Returns the ID of this participant's session in the call. Every rejoin starts a session with a new ID. */
     public String session() {
         return ticket.nonce();
     }

@@ -31,7 +31,10 @@ public final class CallRegistry {
 
     private static final Logger log = LoggerFactory.getLogger(CallRegistry.class);
 
-    /** A silent participant is pinged, because its departure may have happened while the bridge was disconnected. */
+    /**
+     * How long a participant may be silent before the bridge pings it. The ping detects participants who left while the
+     * bridge was disconnected from the cluster.
+     */
     private static final Duration PING_AFTER = Duration.ofSeconds(20);
 
     final ServerLink link;
@@ -43,7 +46,7 @@ public final class CallRegistry {
     private final MediaBackend backend;
     private final Map<String, HostedCall> calls = new HashMap<>();
 
-    /** The calls that the last heartbeat's answer assigned to this bridge, by ID. */
+    /** The calls that the cluster has assigned to this bridge, by call ID, from the latest heartbeat response. */
     private Map<String, Element> claims = Map.of();
 
     public CallRegistry(ServerLink link, String secret, MediaBackend backend, LongSupplier nanoTime) {
@@ -59,7 +62,10 @@ public final class CallRegistry {
         return calls.get(id);
     }
 
-    /** Returns the call that a ticket names, and opens it if necessary. Returns null if the bridge has too many calls. */
+    /**
+     * Returns the call to which an admission ticket grants access, and opens the call if necessary. Returns null if the
+     * bridge has too many calls.
+     */
     @Nullable
     HostedCall open(AdmissionTicket ticket) {
         HostedCall call = calls.get(ticket.call());
@@ -73,7 +79,10 @@ public final class CallRegistry {
         return call;
     }
 
-    /** Reports a call's participants if they have changed, and closes the call once it is reported as empty. */
+    /**
+     * Reports a call's participants to the cluster if they have changed. Closes the call once the cluster has
+     * acknowledged that it is empty.
+     */
     void synchronize(HostedCall call) {
         if (call.reporting || calls.get(call.id()) != call) {
             return;
@@ -99,19 +108,22 @@ public final class CallRegistry {
             if (failure == null && !answer.isError()) {
                 synchronize(call);
             } else {
-                call.needsReport = true; // The next heartbeat retries the report or closes the call.
+                call.needsReport = true; // The report failed; it is retried after the next heartbeat, unless the call has ended by then.
             }
         });
     }
 
-    /** Starts a request to the server about a call. */
+    /** Returns a builder for a request to the XMPP server, with the attributes that identify the call. */
     static Element.Builder request(String name, HostedCall call) {
         return Element.of(name, CallsFeature.NAMESPACE)
                 .attribute("space", call.space())
                 .attribute("call", call.id());
     }
 
-    /** Offers to host spaces, and applies the answer. Completes with that answer, which may be an error stanza. */
+    /**
+     * Sends the heartbeat, which tells the cluster that this bridge can host calls, and applies the call assignments in
+     * the response. The stage completes with that response, which may be an error stanza.
+     */
     public CompletionStage<Iq> heartbeat() {
         List<HostedCall> listed = List.copyOf(calls.values());
         Element.Builder host = Element.of("host", CallsFeature.NAMESPACE)
@@ -132,7 +144,11 @@ public final class CallRegistry {
         });
     }
 
-    /** Only the calls that the heartbeat listed are judged, because the answer may be older than the others. */
+    /**
+     * Applies a heartbeat response: closes the calls that are no longer assigned to this bridge, and updates the
+     * others. Only the calls listed in the heartbeat are considered, because the response may predate calls that were
+     * opened later.
+     */
     private void apply(Element result, List<HostedCall> listed) {
         tickets.serverTime(Instant.ofEpochMilli(Long.parseLong(String.valueOf(result.attribute("time")))));
         claims = new HashMap<>();

@@ -44,7 +44,7 @@ public final class CallStanzaHandler {
         Jid from = stanza.from();
         Jid to = stanza.to();
         String id = Objects.requireNonNullElse(stanza.id(), "");
-        // An error repeats the ID, so a stanza with a huge ID gets no answer.
+        // Silently drop a stanza with missing addresses or a huge ID; an error reply would have to repeat that ID.
         if (from == null || to == null || id.length() > MAX_ID_CHARS) {
             return;
         }
@@ -66,8 +66,8 @@ public final class CallStanzaHandler {
     }
 
     /**
-     * Returns how many stanzas this one counts as. An IQ to another participant is copied to the output queue that all calls
-     * share, so it counts by its size.
+     * Returns the cost of a stanza for rate limiting, normally 1. An IQ to another participant costs more according to
+     * its size, because it is copied to the output queue that all calls share.
      */
     private static int weight(Stanza stanza, Jid to) {
         return stanza instanceof Iq && to.resource() != null
@@ -81,7 +81,11 @@ public final class CallStanzaHandler {
                 : stanza.isError() && id.startsWith(CallRegistry.PING_ID);
     }
 
-    /** The server asks every bridge about a call ID that is not a space; this bridge hosts only spaces. */
+    /**
+     * Handles a stanza addressed to the bridge's own domain. The server sends a join request to every bridge when it
+     * does not know the call ID. This bridge hosts only calls that the server knows, so it answers
+     * {@code item-not-found}.
+     */
     private void toBridge(Stanza stanza, Jid from) {
         if (!(stanza instanceof Iq iq) || !iq.isRequest()) {
             return;
@@ -105,7 +109,7 @@ public final class CallStanzaHandler {
             sender.lastHeardNanos = calls.nanoTime.getAsLong();
         }
         if (stanza instanceof Iq iq && iq.isRequest() && iq.child("ping", CallRegistry.PING) != null) {
-            // A page pings the call to learn whether it is still a participant (XEP-0410).
+            // A browser client pings the call to learn whether it is still a participant (XEP-0410).
             if (sender == null) {
                 refuse(iq, NOT_IN_CALL);
             } else {
@@ -156,7 +160,7 @@ public final class CallStanzaHandler {
             return;
         }
         if (sender != null && sender.session().equals(ticket.nonce())) {
-            return; // A node has delivered the join again after a failover.
+            return; // Ignore a duplicate join, which a node can deliver after a failover.
         }
         String objection = calls.tickets.use(ticket);
         if (objection != null) {
@@ -247,7 +251,10 @@ public final class CallStanzaHandler {
         }
     }
 
-    /** Applies a moderation only after the cluster has recorded it, so that it survives the loss of this bridge. */
+    /**
+     * Records a moderation action in the cluster and applies it only after the confirmation, so that the action
+     * survives the loss of this bridge.
+     */
     private void record(Iq iq, HostedCall call, String attribute, String value, Runnable apply) {
         Element request = CallRegistry.request("moderate", call)
                 .attribute(attribute, value)

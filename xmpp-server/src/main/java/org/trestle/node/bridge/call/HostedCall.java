@@ -24,8 +24,8 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
 /**
- * A call on this bridge. Its participants see it as a chat room (XEP-0045). It exists while it has participants; the cluster
- * keeps what must outlive the bridge. Confined to the bridge's event loop.
+ * A call on this bridge. Its participants see it as a chat room (XEP-0045). It exists while it has participants; state
+ * that must survive a bridge failure is stored in the cluster. Confined to the bridge's event loop.
  */
 public final class HostedCall {
     private static final String MUC_USER = "http://jabber.org/protocol/muc#user";
@@ -58,7 +58,10 @@ public final class HostedCall {
     private final Set<String> removedAccounts = new LinkedHashSet<>();
     private boolean locked;
 
-    /** Whether the cluster's list of participants is out of date, and whether a report is in flight. */
+    /**
+     * Whether the cluster's list of this call's participants is out of date. The next field says whether an update is
+     * in flight.
+     */
     boolean needsReport;
 
     boolean reporting;
@@ -83,7 +86,7 @@ public final class HostedCall {
         return jid;
     }
 
-    /** Returns the JID under which the others know a participant. */
+    /** Returns the participant's occupant JID, which is the address that the other participants see. */
     public FullJid occupantJid(CallParticipant participant) {
         return jid.withResource(participant.nickname());
     }
@@ -101,12 +104,18 @@ public final class HostedCall {
         link.send(stanza);
     }
 
-    /** Sends a participant a notice from the call. The page passes notices that it does not know to its media module. */
+    /**
+     * Sends a participant an element in a headline message from the call's JID. The browser client passes elements that
+     * it does not recognize to its media module.
+     */
     public void notify(CallParticipant participant, Element notice) {
         send(Message.of(Message.Type.HEADLINE, jid, participant.jid(), notice));
     }
 
-    /** Makes a participant's page discard its connections and rejoin, for example after a media server has restarted. */
+    /**
+     * Asks a participant's browser client to discard its peer connections and rejoin, for example after a media server
+     * has restarted.
+     */
     public void requestRejoin(CallParticipant participant) {
         notify(participant, Element.of("rejoin", CallsFeature.NAMESPACE).build());
     }
@@ -140,7 +149,10 @@ public final class HostedCall {
         return participants.size() >= capacity || media.isSaturated();
     }
 
-    /** Returns whether the owner has removed this account. The nodes know too, but may already have issued a ticket. */
+    /**
+     * Returns whether the call's owner has removed this account from the call. The bridge checks this itself, because a
+     * node may have issued an admission ticket to the account before the removal.
+     */
     boolean hasRemoved(String account) {
         return removedAccounts.contains(account);
     }
@@ -153,7 +165,10 @@ public final class HostedCall {
                 .orElse(null);
     }
 
-    /** Adds a participant or replaces its earlier session. It receives the others' presence first and its own last. */
+    /**
+     * Adds a participant, replacing its earlier session if it has one. As in XEP-0045, the new participant receives the
+     * other participants' presence first and its own presence last.
+     */
     void enter(CallParticipant newcomer, String receipt) {
         CallParticipant sameClient = sender(newcomer.jid());
         if (sameClient != null && !sameClient.nickname().equals(newcomer.nickname())) {
@@ -191,7 +206,8 @@ public final class HostedCall {
             return;
         }
         for (CallParticipant recipient : participants.values()) {
-            // When a call moves, the others keep this participant's tile until they have rejoined too.
+            // When the bridge stops hosting the call, tell each participant only about its own departure. Clients thus
+            // keep showing the other participants while the call moves to another bridge.
             if (recipient == participant || reason != Departure.CLOSED) {
                 Element status = status(recipient == participant, reason.status);
                 send(Presence.of(Presence.Type.UNAVAILABLE, occupantJid(participant), recipient.jid(), status));
@@ -220,7 +236,7 @@ public final class HostedCall {
         }
     }
 
-    /** Sends a chat message to all participants. A message that arrives again goes only to its sender, as a confirmation. */
+    /** Sends a chat message to all participants. A duplicate message is sent only to its sender, as a confirmation. */
     void chat(CallParticipant from, @Nullable String messageId, String text) {
         boolean duplicate = messageId != null && !remember(recentMessages, from.nickname() + "/" + messageId);
         Payload body =

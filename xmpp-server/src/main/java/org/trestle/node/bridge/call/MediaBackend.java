@@ -6,8 +6,9 @@ package org.trestle.node.bridge.call;
  */
 public interface MediaBackend {
     /**
-     * Returns the name of the media mode. The join page loads the module of this name, and {@code bridge status} shows it. It
-     * may change between calls to this method; running calls keep the mode in which they were opened.
+     * Returns the name of the media mode. The browser client loads the JavaScript module of this name, and
+     * {@code bridge status} shows the name. The result may change over time; running calls keep the mode in which they
+     * were opened.
      */
     String mode();
 

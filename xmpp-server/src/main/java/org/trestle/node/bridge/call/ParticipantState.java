@@ -9,7 +9,8 @@ import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * What a participant announces to the others. The bridge copies nothing else from a presence.
+ * The state that a participant announces to the other participants. The bridge forwards no other content of a presence
+ * stanza.
  *
  * @param name the display name
  * @param audio whether the microphone is on

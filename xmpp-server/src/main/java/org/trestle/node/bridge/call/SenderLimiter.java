@@ -12,11 +12,17 @@ final class SenderLimiter {
 
     /** Each limit is a burst size and the time after which one more stanza is allowed. */
     enum Limit {
-        /** All stanzas. The burst covers the candidates for a full call over several relays. */
+        /**
+         * The limit for all stanzas. Its burst size is large enough for the ICE candidates of a full call with several
+         * TURN relays.
+         */
         STANZAS(1000, Duration.ofMillis(20)),
         /** Stanzas that the bridge copies to every participant: presence, chat and moderation. */
         BROADCASTS(40, Duration.ofMillis(500)),
-        /** Refused tickets, names and session descriptions. At this limit, all further requests are refused. */
+        /**
+         * The limit for invalid input: rejected admission tickets, display names and SDP. While it is exhausted, all of
+         * the sender's requests are refused.
+         */
         INVALID(10, Duration.ofSeconds(6));
 
         final int burst;
@@ -32,7 +38,7 @@ final class SenderLimiter {
 
     private final LongSupplier nanoTime;
 
-    /** The time at which each bucket is full again; the least recently used entry is first. */
+    /** The time at which each sender's token bucket will be full again. The least recently used entry is first. */
     private final Map<Key, Long> fullAt = new LinkedHashMap<>(16, 0.75f, true);
 
     SenderLimiter(LongSupplier nanoTime) {

@@ -9,8 +9,9 @@ import org.trestle.xmpp.feature.calls.live.AdmissionTicket;
 import org.trestle.xmpp.jid.FullJid;
 
 /**
- * Checks admission tickets, and remembers the used ones until they expire. Expiry is judged by the nodes' clock, so the
- * bridge's own clock may be wrong. Confined to the bridge's event loop.
+ * Verifies the admission tickets that nodes issue for joining a call, and remembers used tickets until they expire.
+ * Expiry is checked against the time that the nodes report, so it does not depend on the bridge's own clock. Confined
+ * to the bridge's event loop.
  */
 final class TicketChecker {
     private static final int MAX_USED_TICKETS = 100_000;
@@ -29,14 +30,18 @@ final class TicketChecker {
         this.serverTimeNanos = nanoTime.getAsLong();
     }
 
-    /** Sets the clock from a heartbeat's answer. It never goes back, because a forgotten ticket would be valid again. */
+    /**
+     * Updates the estimate of the nodes' time from a heartbeat response. Small backward steps are ignored, because they
+     * could make an expired, already forgotten ticket valid again.
+     */
     void serverTime(Instant time) {
         boolean jumped = time.isBefore(now().minus(AdmissionTicket.LIFETIME.dividedBy(2)));
         if (time.isAfter(serverTime) || jumped) {
             serverTime = time;
             serverTimeNanos = nanoTime.getAsLong();
         }
-        // Tickets are kept beyond their expiry, to cover the differences between the nodes' clocks.
+        // Remember used tickets for one more lifetime after they expire, to allow for clock differences between the
+        // nodes.
         Instant forget = time.minus(AdmissionTicket.LIFETIME);
         used.values().removeIf(expiry -> expiry.isBefore(forget));
     }

@@ -20,20 +20,29 @@ import org.trestle.node.bridge.janus.api.JanusMessage;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * Subscribes one participant to the feeds of all others, and selects their layers. Only one change is in flight, from the
- * request to Janus until the page's answer, so Janus never has to postpone an offer. A departure needs no renegotiation: Janus
- * reuses the free sections for the next feed. Confined to the bridge's event loop.
+ * Subscribes one participant to the media feeds of all other participants, and selects the simulcast layer of each
+ * feed. Confined to the bridge's event loop.
+ *
+ * <p>Only one subscription change is in flight at a time, from the request to Janus until the browser's SDP answer, so
+ * Janus never has to postpone an offer. A participant's departure needs no renegotiation, because Janus reuses the
+ * freed SDP media sections for the next feed.
  */
 final class FeedSubscription {
-    /** This exceeds the time for which a page can be disconnected and still resume its XMPP session. */
+    /**
+     * How long to wait for the browser's SDP answer. It is longer than a browser can be disconnected and still resume
+     * its XMPP session.
+     */
     static final Duration ANSWER_TIMEOUT = Duration.ofSeconds(40);
 
-    /** How long a layer may be silent before Janus forwards a lower one. An unchanged screen sends one frame per second. */
+    /**
+     * How long a camera's simulcast layer may deliver no packets before Janus forwards a lower layer. Screen sharing
+     * has a separate, longer timeout, because an unchanged screen sends only one frame per second.
+     */
     private static final int CAMERA_FALLBACK_MICROS = 500_000;
 
     private static final int SCREEN_FALLBACK_MICROS = 2_000_000;
 
-    /** The height that is assumed for a tile until the page has reported it. */
+    /** The assumed display height of a participant's video until the browser has reported the actual height. */
     private static final int DEFAULT_TILE_PIXELS = 180;
 
     private record Choice(Layer layer, boolean isScreen) {}
@@ -42,7 +51,10 @@ final class FeedSubscription {
     private final JanusParticipant owner;
     private final LayerSelector selector;
 
-    /** The section with the video of each subscribed feed, and the layer that Janus was told to forward there. */
+    /**
+     * The SDP media ID (mid) of the video of each subscribed feed. The next map holds the simulcast layer that was
+     * requested from Janus for each video.
+     */
     private final Map<String, String> videoMids = new HashMap<>();
 
     private final Map<String, Choice> choices = new HashMap<>();
@@ -66,7 +78,10 @@ final class FeedSubscription {
         return connection;
     }
 
-    /** Starts the next change, unless one is in flight. It is called again when that one has finished. */
+    /**
+     * Subscribes to new feeds, or otherwise updates the simulcast layers. Does nothing while an earlier change is in
+     * flight, because the completion of that change calls this method again.
+     */
     void update() {
         if (busy || closed) {
             return;
@@ -120,7 +135,10 @@ final class FeedSubscription {
         });
     }
 
-    /** Janus refuses the whole request if one of its feeds has just ended. */
+    /**
+     * Retries a refused subscription without the feeds that have ended, because Janus refuses the whole request if one
+     * feed is gone. If no feed has ended, the participant's session fails.
+     */
     private void retryWithoutDeparted(List<String> feeds) {
         if (others().stream().map(CallParticipant::session).toList().containsAll(feeds)) {
             owner.fail("Janus does not know a feed that it has announced");
@@ -136,7 +154,7 @@ final class FeedSubscription {
         subscribed.removeIf(feed -> !room.hasFeed(feed));
         subscribed.addAll(requested);
         if (message.sdp().isEmpty()) {
-            finish(); // These feeds have no streams.
+            finish(); // Janus sent no offer, because the requested feeds have no media streams.
             return;
         }
         String sdp = SdpSanitizer.withUniformOpus(message.sdp());
@@ -161,7 +179,7 @@ final class FeedSubscription {
         owner.send(offer.child("sdp", JanusParticipant.withoutCarriageReturns(sdp)));
     }
 
-    /** Passes the page's answer to Janus. A duplicate of an earlier answer succeeds without effect. */
+    /** Passes the browser's SDP answer to Janus. A duplicate of an earlier answer succeeds without effect. */
     CompletionStage<?> answer(int answeredVersion, String sdp) throws MalformedSdpException {
         if (connection == null || answeredVersion > version) {
             throw new MalformedSdpException("there is no offer with this version");
@@ -177,7 +195,9 @@ final class FeedSubscription {
                 .thenRun(this::finish);
     }
 
-    /** Records the heights of the page's tiles by feed, and its packet loss. */
+    /**
+     * Records the height at which the browser displays each feed's video, and the packet loss that the browser reports.
+     */
     void view(Map<String, Integer> tileHeights, int lossPercent) {
         heights = tileHeights;
         int highest = others().stream()

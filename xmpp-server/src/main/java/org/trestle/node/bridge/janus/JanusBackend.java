@@ -19,11 +19,11 @@ import org.trestle.node.bridge.janus.api.JanusSession;
 import org.trestle.node.bridge.janus.process.JanusSupervisor;
 
 /**
- * Hosts calls in Janus. When Janus is lost, all participants are asked to rejoin at once, and their requests wait for the next
- * process. Confined to the bridge's event loop.
+ * Hosts calls in the Janus media server. When the Janus process fails, all participants are immediately asked to
+ * rejoin, and their requests wait until Janus has restarted. Confined to the bridge's event loop.
  */
 final class JanusBackend implements MediaBackend, JanusSupervisor.Listener {
-    /** The limit for all calls together. Janus runs two threads per participant. */
+    /** The maximum number of participants across all calls. Janus runs two threads per participant. */
     static final int MAX_TOTAL_PARTICIPANTS = 500;
 
     private static final Logger log = LoggerFactory.getLogger(JanusBackend.class);
@@ -95,7 +95,7 @@ final class JanusBackend implements MediaBackend, JanusSupervisor.Listener {
 
     @Override
     public void failedToStart() {
-        // The waiting requests are refused, so that they do not accumulate while their pages retry.
+        // Fail the requests that are waiting for Janus, so that they do not accumulate while browsers retry.
         CompletableFuture<Instance> awaited = instance;
         lost();
         awaited.completeExceptionally(new IllegalStateException("Janus is not running"));
@@ -116,7 +116,10 @@ final class JanusBackend implements MediaBackend, JanusSupervisor.Listener {
         return ready;
     }
 
-    /** Returns the running Janus, or the next one. */
+    /**
+     * Returns a stage that completes with the running Janus instance. If Janus is down, the stage waits for its next
+     * start.
+     */
     CompletionStage<Instance> instance() {
         return instance;
     }

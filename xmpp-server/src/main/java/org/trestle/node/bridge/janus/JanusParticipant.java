@@ -21,13 +21,17 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * A participant's session in a room, from one join to the next. It handles the page's requests and publishes the page's media. Every failure ends the
- * session with a request to rejoin. The protocol is described in docs/reference/media-protocol.md. Confined to the event loop.
+ * A participant's session in a Janus room, from a join until the participant leaves or rejoins. It handles the
+ * browser's requests and publishes the browser's media. Every failure ends the session and asks the browser to rejoin.
+ * The protocol is described in docs/reference/media-protocol.md. Confined to the event loop.
  */
 final class JanusParticipant {
     static final String NAMESPACE = "urn:trestle:calls:media:0";
 
-    /** A failover can duplicate a request. The bridge keeps each duplicate until Janus answers, and repeats the answer. */
+    /**
+     * The maximum number of publish requests in one session. More than one is allowed because a failover can duplicate
+     * a request. The number is limited because each duplicate stays in memory until Janus answers.
+     */
     static final int MAX_PUBLISH_REQUESTS = 5;
 
     private static final Logger log = LoggerFactory.getLogger(JanusParticipant.class);
@@ -41,7 +45,7 @@ final class JanusParticipant {
     private final FeedSubscription subscription;
     private @Nullable MediaConnection sending;
 
-    /** Janus's answer to the page's offer, which is repeated if the request arrives twice. */
+    /** Janus's SDP answer to the browser's offer. It is kept so that a duplicate request gets the same answer. */
     private @Nullable CompletionStage<String> answer;
 
     private int publishRequests;
@@ -109,7 +113,8 @@ final class JanusParticipant {
                             Map.of("type", "offer", "sdp", offer, "rid_order", "lmh"))
                     .thenCompose(joined -> {
                         answered = true;
-                        // The page gets the answer only when a mute is in force, so no audio slips through.
+                        // If the participant is muted, apply the mute in Janus before the browser gets the SDP answer,
+                        // so that no audio leaks.
                         return enforceMute().thenApply(done -> joined.sdp());
                     });
             updateSubscription();
@@ -124,7 +129,10 @@ final class JanusParticipant {
         });
     }
 
-    /** XML parsers turn CRLF into LF anyway, and the page restores it. */
+    /**
+     * Removes the carriage returns from SDP before it is sent in a stanza. XML parsers would turn CRLF into LF anyway,
+     * and the browser client restores CRLF.
+     */
     static String withoutCarriageReturns(String sdp) {
         return sdp.replace("\r", "");
     }
@@ -182,7 +190,10 @@ final class JanusParticipant {
         });
     }
 
-    /** The page rejoins after a refusal, so the connections are discarded. */
+    /**
+     * Answers a failed request with an error, and closes the participant's peer connections, because the browser
+     * rejoins after such an error.
+     */
     private void refuse(Iq iq, Throwable failure) {
         Throwable cause = unwrap(failure);
         if (cause instanceof JanusException refusal && refusal.isInvalidSdp()) {
@@ -201,7 +212,10 @@ final class JanusParticipant {
         return failure instanceof CompletionException && failure.getCause() != null ? failure.getCause() : failure;
     }
 
-    /** Makes Janus drop the audio of a participant who is shown as muted, whatever the participant's page sends. */
+    /**
+     * Makes Janus drop the audio of a participant who is shown as muted, even if the participant's browser keeps
+     * sending audio.
+     */
     CompletionStage<?> enforceMute() {
         boolean mute = !participant.state().audio();
         if (sending == null || !answered || mute == mutedInJanus) {
@@ -232,21 +246,27 @@ final class JanusParticipant {
         }
     }
 
-    /** A participant receives media once it has made its offer, which shows that its page is listening. */
+    /**
+     * Updates the subscription to the other participants' media. Nothing is subscribed until this participant has sent
+     * its own SDP offer, which shows that its browser is ready for requests.
+     */
     void updateSubscription() {
         if (sending != null && !closed) {
             subscription.update();
         }
     }
 
-    /** Sends the page a request. The page's acknowledgement carries no information. */
+    /** Sends an IQ request to the participant's browser. The response carries no information and is ignored. */
     void send(Element.Builder request) {
         Element element = request.attribute("session", participant.session()).build();
         call.send(Iq.of(
                 Iq.Type.SET, call.jid(), participant.jid(), UUID.randomUUID().toString(), element));
     }
 
-    /** A participant that has published nothing yet can use the next Janus. */
+    /**
+     * Handles the loss of the Janus process by asking the participant to rejoin. A participant that has not published
+     * media yet is unaffected, because it can use the restarted Janus.
+     */
     void janusLost() {
         if (sending != null && !closed) {
             close();

@@ -38,10 +38,11 @@ final class JanusRoom implements CallMedia {
         this.capacity = capacity;
     }
 
-    /** Creates the room if it does not exist yet, and returns the Janus that has it. */
+    /** Creates the room in Janus if it does not exist yet, and returns the Janus instance that hosts it. */
     CompletionStage<Instance> create() {
         if (created == null || created.toCompletableFuture().isCompletedExceptionally()) {
-            // A participant who rejoins publishes again before Janus has removed the earlier feed.
+            // Allow more publishers than participants, because a participant who rejoins publishes again before Janus
+            // has removed its earlier feed.
             Map<String, ?> request = Map.of(
                     "request",
                     "create",
@@ -65,7 +66,10 @@ final class JanusRoom implements CallMedia {
         return created;
     }
 
-    /** Forgets the room of a Janus that is gone, and makes the participants who used it rejoin. */
+    /**
+     * Handles the loss of the Janus process: marks the room as not created, and asks the participants who were
+     * publishing in it to rejoin.
+     */
     void reset() {
         created = null;
         List.copyOf(participants.values()).forEach(JanusParticipant::janusLost);
@@ -106,7 +110,7 @@ final class JanusRoom implements CallMedia {
         JanusParticipant updated = participants.get(participant.session());
         if (updated != null) {
             updated.enforceMute();
-            publishersChanged(); // A shared screen needs other layers than a camera.
+            publishersChanged(); // Select the simulcast layers again, because a shared screen needs different layers than a camera.
         }
     }
 
@@ -135,7 +139,7 @@ final class JanusRoom implements CallMedia {
     public void close() {
         backend.closed(this);
         if (created != null) {
-            // This fails only if Janus is gone, and the room with it.
+            // The result is ignored: the request fails only if Janus has exited, and then the room no longer exists.
             created.thenCompose(janus -> janus.control().message(Map.of("request", "destroy", "room", id)));
         }
     }

@@ -3,11 +3,15 @@ package org.trestle.node.bridge.janus;
 import java.time.Duration;
 
 /**
- * Chooses the simulcast layers for one receiver. Janus does not estimate a receiver's bandwidth, so the choice depends on the
- * size of each tile and on the packet loss that the page reports. Loss lowers the quality quickly; it recovers slowly.
+ * Chooses the simulcast layers for one receiver. Janus does not estimate a receiver's bandwidth, so the choice depends
+ * on the display size of each video and on the packet loss that the browser reports. Packet loss lowers the quality
+ * quickly; afterwards the quality is raised slowly.
  */
 final class LayerSelector {
-    /** The tallest tiles, in pixels, that get the layers with a quarter and with half of the camera's 720 lines. */
+    /**
+     * The greatest display height, in pixels, at which a video gets the lowest simulcast layer (180 lines). The next
+     * constant is the same limit for the middle layer (360 lines).
+     */
     private static final int MAX_LOW_PIXELS = 240;
 
     private static final int MAX_MEDIUM_PIXELS = 480;
@@ -15,20 +19,26 @@ final class LayerSelector {
     private static final int HIGH_LOSS_PERCENT = 8;
     private static final int LOW_LOSS_PERCENT = 2;
 
-    /** The time that a reduction gets to take effect, and the time without loss before an increase. */
+    /**
+     * The minimum time between two quality reductions, so that each can take effect. The next constant is the time
+     * without packet loss before the quality is raised.
+     */
     private static final Duration DECREASE_INTERVAL = Duration.ofSeconds(3);
 
     private static final Duration INCREASE_INTERVAL = Duration.ofSeconds(15);
 
     /**
-     * What Janus forwards of one video.
+     * The simulcast layer of one video that Janus forwards to a receiver.
      *
      * @param spatial the resolution, from 0 (lowest) to 2
      * @param temporal the frame rate, from 0 (lowest) to 2
      */
     record Layer(boolean send, int spatial, int temporal) {}
 
-    /** The highest spatial layer. At -1 the lowest layer is forwarded at its lowest frame rate. */
+    /**
+     * The highest spatial layer that the receiver's packet loss currently allows. The value -1 means the lowest layer
+     * at its lowest frame rate.
+     */
     private int ceiling = TOP_LAYER;
 
     private long decreasedNanos;
@@ -39,7 +49,12 @@ final class LayerSelector {
         calmSinceNanos = nowNanos;
     }
 
-    /** @param highestInUse the highest spatial layer that is being forwarded, below which a reduction must go to help */
+    /**
+     * Lowers or raises the highest allowed layer according to the receiver's packet loss.
+     *
+     * @param highestInUse the highest spatial layer that is being forwarded; a reduction has an effect only if it goes
+     *     below this layer
+     */
     void reportLoss(int percent, int highestInUse, long nowNanos) {
         if (percent >= HIGH_LOSS_PERCENT && nowNanos - decreasedNanos >= DECREASE_INTERVAL.toNanos()) {
             ceiling = Math.max(-1, Math.min(ceiling, highestInUse) - 1);
@@ -54,8 +69,11 @@ final class LayerSelector {
     }
 
     /**
+     * Returns the simulcast layer to forward for one video.
+     *
      * @param pixels the height at which the video is shown, or 0 if it is hidden
-     * @param isScreen whether it shows a screen, whose text needs one more layer than a face
+     * @param isScreen whether the video is a shared screen, which gets a higher layer than a camera so that text stays
+     *     readable
      */
     Layer select(int pixels, boolean isScreen) {
         int bySize = pixels <= MAX_LOW_PIXELS ? 0 : pixels <= MAX_MEDIUM_PIXELS && !isScreen ? 1 : TOP_LAYER;

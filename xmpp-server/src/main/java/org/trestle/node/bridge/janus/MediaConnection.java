@@ -27,7 +27,7 @@ final class MediaConnection {
     private boolean connected;
     private boolean closed;
 
-    /** @param name {@code send} or {@code receive}, from the page's point of view */
+    /** @param name {@code send} or {@code receive}: the direction of the media, from the browser's point of view */
     MediaConnection(JanusRoom room, JanusParticipant owner, String name) {
         this.owner = owner;
         this.name = name;
@@ -56,7 +56,7 @@ final class MediaConnection {
                 owner.connected(this);
             }
             case "hangup", "detached" -> owner.fail("Janus closed a connection: " + event.text("reason"));
-            default -> {} // The bridge knows the room's participants without the plugin's events.
+            default -> {} // Ignore all other events; the bridge tracks the room's participants itself.
         }
     }
 
@@ -73,8 +73,8 @@ final class MediaConnection {
     }
 
     /**
-     * Passes on a candidate, and returns false if there are too many. A candidate that Janus refuses is not an error, because
-     * another one may work.
+     * Forwards an ICE candidate to Janus. Returns false if the connection has too many candidates. A candidate that
+     * Janus refuses is not an error, because another one may work.
      */
     boolean addCandidate(@Nullable String candidate) {
         if (candidate != null && ++candidates <= MAX_CANDIDATES) {
@@ -83,7 +83,10 @@ final class MediaConnection {
         return candidates <= MAX_CANDIDATES;
     }
 
-    /** Janus processes requests in a thread pool and may reorder them, so each waits for the answer to the previous one. */
+    /**
+     * Sends a request to Janus once the previous request has been answered. Janus processes requests in a thread pool
+     * and could otherwise reorder them.
+     */
     private CompletionStage<JanusMessage> enqueue(Function<JanusHandle, CompletionStage<JanusMessage>> request) {
         CompletionStage<JanusMessage> answer = previous.handle((done, failure) -> handle)
                 .thenCompose(attached -> attached)

@@ -15,13 +15,17 @@ import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * Obtains the TURN servers for Janus's connections from the cluster (XEP-0215). Janus blocks while it asks for them, so they
- * are fetched before a connection is created. Confined to the bridge's event loop.
+ * Obtains the TURN servers for Janus's peer connections from the cluster (XEP-0215). They are fetched before a
+ * connection is created, because Janus blocks while it waits for its TURN credentials. Confined to the bridge's event
+ * loop.
  */
 final class RelayCredentials {
     private static final String EXTDISCO = "urn:xmpp:extdisco:2";
 
-    /** The nearest relay and one spare. Each costs an allocation per connection. */
+    /**
+     * The number of TURN relays given to Janus: the nearest one and one spare. Each relay costs one allocation per peer
+     * connection.
+     */
     private static final int MAX_RELAYS = 2;
 
     private final ServerLink link;
@@ -32,8 +36,8 @@ final class RelayCredentials {
     }
 
     /**
-     * Fetches the credentials for a connection. They are issued to a JID of its own, because all connections together would
-     * exceed a relay's allocation quota per user.
+     * Fetches the TURN credentials for one peer connection. Each connection requests them under a separate JID, because
+     * a shared JID would exceed a relay's allocation quota per user.
      *
      * @param connection a random ID, which is also the secret with which Janus retrieves the result
      */
@@ -41,7 +45,7 @@ final class RelayCredentials {
         return link.ask(Iq.Type.GET, Element.of("services", EXTDISCO).build()).thenCompose(answer -> {
             List<Element> relays = relays(answer.child("services", EXTDISCO));
             if (relays.isEmpty()) {
-                return CompletableFuture.completedFuture(null); // Janus then offers only its own addresses.
+                return CompletableFuture.completedFuture(null); // Without a TURN relay, Janus offers only its own addresses as candidates.
             }
             Element nearest = relays.get(0);
             Element request = Element.of("credentials", EXTDISCO)
@@ -70,8 +74,8 @@ final class RelayCredentials {
     }
 
     /**
-     * Returns the relays that Janus can use, in the server's order, which puts the inner addresses of the edges first. Janus
-     * accepts only one user name for all of them, and cannot parse IPv6 addresses.
+     * Returns the TURN relays that Janus can use. Janus accepts only one user name for all relays, and cannot parse
+     * IPv6 addresses. The server's order is kept; it lists the internal addresses of the edge proxies first.
      */
     private static List<Element> relays(@Nullable Element services) {
         List<Element> usable = services == null
@@ -81,8 +85,8 @@ final class RelayCredentials {
                         .filter(service -> !text(service, "username").isEmpty())
                         .filter(service -> !text(service, "host").contains(":"))
                         .toList();
-        // Janus ties its UDP sockets to an interface, so it reaches a relay on loopback, as in the quickstart, only
-        // over TCP.
+        // Prefer TCP for a relay on the loopback address, and UDP for all others. Janus binds its UDP sockets to a
+        // network interface, so they cannot reach loopback.
         List<Element> best = usable.stream()
                 .filter(service -> isTcp(service) == text(service, "host").startsWith("127."))
                 .toList();

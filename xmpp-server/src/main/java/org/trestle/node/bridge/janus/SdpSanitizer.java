@@ -56,7 +56,7 @@ final class SdpSanitizer {
 
     private static final Pattern OPUS = Pattern.compile("a=rtpmap:(\\d+) opus/48000/2");
 
-    /** Says what is wrong, without repeating the input. */
+    /** Thrown for invalid SDP. The message describes the defect without quoting the input. */
     static final class MalformedSdpException extends Exception {
         private static final long serialVersionUID = 1L;
 
@@ -110,7 +110,8 @@ final class SdpSanitizer {
             if (line.startsWith("m=")) {
                 Matcher media = MEDIA.matcher(line);
                 require(media.matches(), "a section is not audio or video over DTLS-SRTP");
-                // Firefox offers a bundled section with port 0, which Janus would take for a rejected one.
+                // Port 0 marks a rejected section only in an answer. Firefox also uses port 0 for bundled sections in
+                // an offer, so replace it there, or Janus would treat the section as rejected.
                 boolean rejected = !isOffer && media.group(2).equals("0");
                 output.add("m=" + media.group(1) + (rejected ? " 0 " : " 9 ") + media.group(3));
                 output.add("c=IN IP4 0.0.0.0");
@@ -152,8 +153,9 @@ final class SdpSanitizer {
     }
 
     /**
-     * Gives all Opus sections in an offer from Janus the same parameters. Janus omits them in the section of a participant who
-     * has left, but bundled sections that share a payload type must agree (RFC 9143 section 9.1.1).
+     * Gives all Opus media sections in an SDP offer from Janus the same format parameters. Bundled sections that share
+     * a payload type must agree (RFC 9143 section 9.1.1), but Janus omits the parameters in the section of a
+     * participant who has left.
      */
     static String withUniformOpus(String offer) {
         List<String> output = new ArrayList<>();

@@ -48,7 +48,10 @@ public final class FailoverLink implements ServerLink, NodeConnection.Events {
     private static final Duration TICK = Duration.ofMillis(250);
     private static final Duration PROBE_AFTER = Duration.ofSeconds(1);
 
-    /** A silent connection is closed after this time if another one is responsive. */
+    /**
+     * How long a connection to a node may be silent before it is closed, provided that the connection to another node
+     * is responsive.
+     */
     private static final Duration FAILOVER_TIMEOUT = Duration.ofSeconds(3);
 
     private static final Duration SILENCE_TIMEOUT = Duration.ofSeconds(10);
@@ -80,7 +83,7 @@ public final class FailoverLink implements ServerLink, NodeConnection.Events {
     private Runnable onConnected = () -> {};
     private @Nullable NodeConnection sending;
 
-    /** The connection whose stanza is being handled. */
+    /** The connection that delivered the stanza that is being handled; null at other times. */
     private @Nullable NodeConnection receiving;
 
     private @Nullable Future<?> ticks;
@@ -111,7 +114,10 @@ public final class FailoverLink implements ServerLink, NodeConnection.Events {
         List.copyOf(connections).forEach(NodeConnection::closeGracefully);
     }
 
-    /** Gives up the connection over which the bridge sends, because its node cannot serve the bridge. */
+    /**
+     * Closes the connection over which the bridge currently sends, so that it fails over to another node. Used when the
+     * current node cannot serve the bridge.
+     */
     public void abandonNode(String reason) {
         if (sending != null) {
             sending.close(reason);
@@ -133,7 +139,7 @@ public final class FailoverLink implements ServerLink, NodeConnection.Events {
                 && server.equals(stanza.to())
                 && stanza instanceof Iq iq
                 && !iq.isRequest()) {
-            origin.write(ByteBufUtil.getBytes(bytes)); // Only the node that sent a request expects its response.
+            origin.write(ByteBufUtil.getBytes(bytes)); // Answer a node's request over the connection that delivered it, because only that node expects the response.
         } else if (!output.send(ByteBufUtil.getBytes(bytes))) {
             log.warn("dropped a stanza, because the nodes have not acknowledged the earlier ones");
         }

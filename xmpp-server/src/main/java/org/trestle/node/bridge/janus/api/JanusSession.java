@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.feature.jitsi.Json;
 
 /**
- * The bridge's session in one Janus process. It matches answers with requests and passes events to the handles. A lost
- * session is never reclaimed, because Janus discards the events in between; the process is replaced instead. Confined to the
- * bridge's event loop.
+ * The bridge's session in one Janus process. It matches responses with requests and passes events to the plugin
+ * handles. If the connection is lost, Janus is restarted. The session is not reclaimed, because Janus discards events
+ * while it is disconnected. Confined to the bridge's event loop.
  */
 public final class JanusSession {
     /** A Janus that leaves a request unanswered for this long is considered hung. */
@@ -24,7 +24,12 @@ public final class JanusSession {
 
     private static final Duration KEEPALIVE_INTERVAL = Duration.ofSeconds(2);
 
-    /** @param endsWithAck whether {@code ack} is the final answer; to a plugin message, an event follows it */
+    /**
+     * A request that is waiting for Janus's response.
+     *
+     * @param endsWithAck whether {@code ack} is the final response; for a plugin message, the final response is an
+     *     event that follows the {@code ack}
+     */
     private record Transaction(CompletableFuture<JanusMessage> answer, boolean endsWithAck, Future<?> timeout) {}
 
     private final Consumer<String> output;

@@ -12,8 +12,8 @@ public final class JanusConfigWriter {
     private static final String HEADER = "# The call bridge rewrites this file whenever it starts Janus.\n";
 
     /**
-     * With full trickle, an answer does not wait for a relay that has failed. ICE-lite must stay off, because Janus would then
-     * offer no relay candidates.
+     * The template of Janus's main configuration file. Full trickle ICE is enabled so that an SDP answer does not wait
+     * for a failed TURN relay. ICE-lite must stay off, because Janus would then offer no relay candidates.
      */
     private static final String CORE = """
             general: {
@@ -96,7 +96,10 @@ public final class JanusConfigWriter {
         return directory;
     }
 
-    /** Janus loads every module in a folder, so each folder contains a link to just one. */
+    /**
+     * Creates a folder that contains a link to just one Janus module, because Janus loads every module that it finds in
+     * a folder.
+     */
     private Path linkModule(String folder, Path module) throws IOException {
         Path modules = Files.createDirectories(directory.resolve(folder));
         Path link = modules.resolve(module.getFileName());

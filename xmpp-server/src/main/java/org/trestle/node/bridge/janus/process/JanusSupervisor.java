@@ -21,9 +21,9 @@ import org.trestle.node.bridge.janus.api.JanusSession;
 import org.trestle.node.bridge.janus.api.JanusSocket;
 
 /**
- * Runs Janus, and replaces it when it exits or its session ends. Each process gets a new port and secret, so nothing that an
- * earlier one leaves behind can block it. The kernel kills Janus when the thread that started it ends, so one thread starts
- * all processes and lives as long as the bridge.
+ * Runs the Janus process, and restarts it when it exits or its API session ends. Each process gets a new port and
+ * secret, so that leftovers of an earlier process cannot block it. The kernel kills Janus when the thread that started
+ * it ends, so a single thread starts all processes and lives as long as the bridge.
  */
 public final class JanusSupervisor implements AutoCloseable {
     /** Receives the outcome of each start, on the event loop. */
@@ -40,7 +40,10 @@ public final class JanusSupervisor implements AutoCloseable {
     private static final Duration CONNECT_INTERVAL = Duration.ofMillis(25);
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(2);
 
-    /** The delay between starts doubles while processes end sooner than {@link #STABLE_AFTER}. */
+    /**
+     * The initial delay before Janus is restarted. The delay doubles each time a process exits sooner than
+     * {@link #STABLE_AFTER}.
+     */
     private static final long MIN_DELAY_MILLIS = 50;
 
     private static final long MAX_DELAY_MILLIS = 30_000;
@@ -108,7 +111,8 @@ public final class JanusSupervisor implements AutoCloseable {
             ProcessBuilder builder = new ProcessBuilder(config.write(control, secret)).redirectErrorStream(true);
             // Janus enables core dumps, which contain the keys of its calls, and writes them to its working directory.
             builder.directory(config.directory().toFile());
-            builder.environment().clear(); // With http_proxy set, Janus would ask a proxy for its TURN credentials.
+            // With http_proxy in its environment, Janus would request its TURN credentials through that proxy.
+            builder.environment().clear();
             Process started = builder.start();
             process = janus = started;
             if (isStopped()) {

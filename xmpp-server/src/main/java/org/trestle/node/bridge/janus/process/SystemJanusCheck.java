@@ -7,7 +7,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Detects the service that Debian's package starts. It reads the kernel's socket tables and connects to nothing. */
+/**
+ * Detects whether the system-wide Janus service of Debian's package is running. It only reads the kernel's socket
+ * tables and opens no connection.
+ */
 public final class SystemJanusCheck {
     /** A socket in state LISTEN (0A) on port 8188 (1FFC), the default of Janus's WebSocket API. */
     private static final Pattern LISTENER = Pattern.compile("\\s*\\d+: 0+:1FFC \\S+ 0A .*");
@@ -15,7 +18,8 @@ public final class SystemJanusCheck {
     private SystemJanusCheck() {}
 
     /**
-     * Returns a warning if a process listens on that port on all addresses, and null otherwise.
+     * Returns a warning if a process listens on all addresses on port 8188, the default of Janus's WebSocket API.
+     * Otherwise returns null.
      *
      * @param tables the directory {@code /proc/net}
      */
