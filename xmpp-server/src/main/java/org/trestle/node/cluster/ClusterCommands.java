@@ -39,7 +39,10 @@ public final class ClusterCommands implements Capability {
     private static final String DROP_DATA = "--drop-data";
     private static final String VALID = "--valid";
 
-    /** Two nodes with the same applied index must have the same fingerprint. */
+    /**
+     * The output fields for the checksum of the replicated state. Two nodes with the same applied log index must have
+     * the same checksum.
+     */
     private static final Fields<StateFingerprint> FINGERPRINT = Fields.<StateFingerprint>of()
             .with("Applied", "applied", Schema.NUMBER, StateFingerprint::index)
             .with("Fingerprint", "fingerprint", Schema.TEXT, StateFingerprint::digest);
@@ -205,8 +208,8 @@ public final class ClusterCommands implements Capability {
     private InviteResult invite(Request request) throws ConsoleException {
         Duration validity = validity(request);
         ClusterStatus status = cluster.status();
-        // A standalone node first creates a cluster. The role is checked to exclude a joining node, which does not
-        // report itself as clustered yet either.
+        // If this node is standalone, create a cluster first. A node that is still joining is not clustered either, but
+        // unlike a standalone node it is not the leader.
         if (!status.clustered() && status.role() == NodeRole.LEADER) {
             Await.membership(membership.initialize(request::progress));
         }

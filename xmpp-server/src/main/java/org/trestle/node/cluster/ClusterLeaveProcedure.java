@@ -9,8 +9,8 @@ import org.trestle.node.console.Request;
 import org.trestle.node.shell.ConsoleException;
 
 /**
- * Removes this node from its cluster. If other members remain, XMPP is disabled here. Otherwise clients that DNS still
- * sends to this node would reach an isolated server with the users and secrets of a cluster that continues elsewhere.
+ * Removes this node from its cluster, and disables XMPP on it if the cluster has other members. DNS may still send
+ * clients to this node, and they must not reach an isolated server that has the cluster's users and secrets.
  */
 public final class ClusterLeaveProcedure {
     static final String ENABLE_HINT = "run \"xmpp enable\" to serve clients again, alone or in another cluster";
@@ -40,8 +40,8 @@ public final class ClusterLeaveProcedure {
     }
 
     /**
-     * Disables XMPP. This is saved before other nodes are notified, so a node that crashes while leaving restarts with
-     * XMPP disabled.
+     * Disables XMPP on this node. The setting is saved before the other nodes are notified, so a node that crashes
+     * while leaving restarts with XMPP disabled.
      */
     private CompletionStage<Void> disableXmpp() {
         try {

@@ -22,7 +22,7 @@ import org.trestle.node.console.Schema;
  * @param checked whether the exit code reports a missing quorum
  */
 record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked) {
-    /** The recovery procedure for the only surviving node. */
+    /** Tells the operator how to recover the cluster when this is the only surviving node. */
     static final String RECOVERY_ADVICE =
             "If the other nodes and their disks are permanently lost, recover from this node's "
                     + "disk: run \"xmpp cluster disable --force\", \"xmpp cluster initialize\" and \"xmpp "
@@ -158,7 +158,7 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked
         if (lacksQuorum()) {
             text.append("This node cannot reach a majority of its cluster and refuses logins.");
             if (status.notice() != null) {
-                text.append('\n'); // The notice below gives the cause and the remedy.
+                text.append('\n'); // Omit the general advice, because the report goes on to print status.notice(), which gives the specific cause and remedy.
                 return;
             }
             text.append(" It recovers automatically ");

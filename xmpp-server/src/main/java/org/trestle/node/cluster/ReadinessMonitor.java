@@ -17,7 +17,10 @@ import org.trestle.node.console.Capability;
 import org.trestle.node.settings.NodeStateManager;
 import org.trestle.node.settings.SharedSettings;
 
-/** Logs when this node starts and stops serving, and initializes a new cluster's key and first domain. */
+/**
+ * Logs when this node starts and stops accepting logins. In a new cluster, it also stores the cluster's secret key and
+ * the first XMPP domain.
+ */
 public final class ReadinessMonitor implements Capability {
     private static final Logger log = LoggerFactory.getLogger(ReadinessMonitor.class);
     private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
@@ -56,7 +59,7 @@ public final class ReadinessMonitor implements Capability {
         return "readiness";
     }
 
-    /** Subscribes to changes of the serving state. */
+    /** Subscribes to the events that report when this node starts or stops accepting logins. */
     @Override
     public void start() {
         subscription = cluster.onServing(serves -> changes.submit(() -> serving(serves)));
@@ -76,7 +79,10 @@ public final class ReadinessMonitor implements Capability {
         }
     }
 
-    /** Gives a new cluster its key and its configured domain, and retries for as long as this node serves. */
+    /**
+     * Stores the cluster's secret key and the configured XMPP domain, if the cluster does not have them yet. A failure
+     * is retried for as long as this node has a quorum.
+     */
     private void setUp() {
         String domain = config.domain();
         CompletionStage<Void> keyed = key.ensure();

@@ -1,6 +1,7 @@
 /**
  * The operator's view of the cluster: the {@code xmpp cluster} commands, and the log messages when this node starts or
- * stops serving. Imports the cluster's API. Of the node's services, it knows only that they can be disabled.
+ * stops accepting logins. The package depends on the cluster's API. Its only link to the node's services is an
+ * interface for enabling and disabling XMPP.
  */
 @NullMarked
 package org.trestle.node.cluster;

@@ -8,12 +8,15 @@ import org.trestle.xmpp.jid.Jid;
 /** Parses an XMPP domain as operators write it in the configuration file and on the console. */
 public final class DomainName {
     /**
-     * Matches what often surrounds a pasted domain: a scheme, a user, a port, a path and typographic quotation marks.
+     * Matches the extra text that operators often paste along with a domain: a URL scheme, a user name, a port, a path
+     * and typographic quotation marks.
      */
     private static final Pattern AROUND = Pattern.compile(
             "^[\\p{Pi}\\p{Pf}\\p{Ps}<\"'\\s]*(\\w+:/*)?([^/@]*@)?|(:\\d+)?(/.*)?[\\p{Pi}\\p{Pf}\\p{Pe}>\"'\\s]*$");
 
-    /** Matches typographic quotation marks, which IDNA2003 accepts. */
+    /**
+     * Matches typographic quotation marks. They need a separate check, because IDNA2003 accepts them in domain names.
+     */
     private static final Pattern QUOTE = Pattern.compile("[\\p{Pi}\\p{Pf}]");
 
     private DomainName() {}

@@ -36,7 +36,10 @@ final class HoconFile {
     private static final int MAX_INCLUDE_DEPTH = 16;
     private static final Pattern LINE_END = Pattern.compile("\r+\n|[\r\u0085\u2028\u2029]");
 
-    /** The names of the files that have been read. The library keeps them only as descriptions of origins. */
+    /**
+     * The names of the configuration files that have been read. They are tracked here because the HOCON library records
+     * a file name only as free text in a value's origin.
+     */
     private final Set<String> fileNames = new HashSet<>();
 
     private HoconFile() {}
@@ -111,7 +114,7 @@ final class HoconFile {
         return text;
     }
 
-    /** Carries the error of an included file through the library. */
+    /** An unchecked exception that carries an error in an included file out of the HOCON library's include callback. */
     private static final class IncludeFailure extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -143,8 +146,8 @@ final class HoconFile {
         }
 
         /**
-         * Reads an included file. A name without a known extension stands for the files with each of them, as HOCON
-         * specifies.
+         * Reads an included file. As HOCON specifies, a name without a known extension includes the {@code .conf},
+         * {@code .json} and {@code .properties} files of that name.
          */
         @Override
         public ConfigObject includeFile(ConfigIncludeContext context, File file) {
@@ -173,8 +176,8 @@ final class HoconFile {
     }
 
     /**
-     * Applies {@link #checkText} to every string in the value, and returns a copy in which each element has its file as
-     * its origin. Relative paths are resolved against that file.
+     * Validates every string in the value with {@link #checkText}. Returns a copy in which each element records the
+     * file that it came from, so that relative paths can be resolved against that file.
      */
     private ConfigValue checked(String name, ConfigValue value) throws ConfigurationException {
         ConfigOrigin origin = inFile(value.origin());
@@ -202,7 +205,10 @@ final class HoconFile {
         return value.withOrigin(origin);
     }
 
-    /** Rejects quotation marks that would become part of the value, and characters in other encodings. */
+    /**
+     * Rejects a value that is enclosed in single or typographic quotation marks, which HOCON would keep as part of the
+     * value. Also rejects a value with characters that are not valid UTF-8.
+     */
     private static void checkText(String name, String text, ConfigOrigin origin) throws ConfigurationException {
         if (!TextDecoder.isFullyDecoded(text)) {
             throw notUtf8(name, origin);

@@ -28,7 +28,10 @@ final class HoconSyntaxCheck {
 
         final int line;
 
-        /** Whether the mistake counts even if the text is valid HOCON, because a value would be misread. */
+        /**
+         * Whether to report this error even if the HOCON library accepts the text, because the library would read a
+         * different value than the operator intended.
+         */
         final boolean changesValue;
 
         private SyntaxError(int line, String description, boolean changesValue) {
@@ -43,8 +46,9 @@ final class HoconSyntaxCheck {
     private int depth;
 
     /**
-     * The position of the first opening brace whose closing brace is indented less than the opening line, or -1. Such a
-     * closing brace was probably meant for an outer section, so this is the likely place of a missing brace.
+     * The position of the opening brace that most likely lacks its closing brace, or -1. It is the first one whose
+     * matching closing brace is indented less than the opening line, which suggests that the closing brace was meant
+     * for an outer section.
      */
     private int misalignedBrace = -1;
 
@@ -162,7 +166,7 @@ final class HoconSyntaxCheck {
      */
     private void value(int option, int list) throws SyntaxError {
         int start = at;
-        char kind = END; // Only parts of one kind can be concatenated: texts, lists or sections.
+        char kind = END; // HOCON concatenates only parts of the same kind (strings, lists or sections). This records the position at which kinds are mixed.
         int mixedAt = -1;
         if (++depth > MAX_DEPTH) {
             throw new SyntaxError(line(at), "sections and lists are nested too deeply", true);
@@ -223,8 +227,8 @@ final class HoconSyntaxCheck {
     }
 
     /**
-     * Rejects an unquoted value that HOCON would silently misread: one that a comment marker cuts off, or one that ends
-     * with a semicolon, which would become part of the value.
+     * Rejects an unquoted value that HOCON would silently misread. There are two cases: a comment marker inside the
+     * value would truncate it, and a trailing semicolon would become part of it.
      */
     private void checkUnquoted(int start) throws SyntaxError {
         String word = text.substring(start, at);

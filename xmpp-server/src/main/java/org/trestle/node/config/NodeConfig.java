@@ -166,8 +166,8 @@ public record NodeConfig(
     }
 
     /**
-     * Returns the host name from the kernel. A system service has no HOSTNAME variable, but each node needs a distinct
-     * name because the responses of nodes are identified by name.
+     * Returns the host name as the kernel reports it, because a system service has no HOSTNAME variable. Each node
+     * needs a distinct name, because responses from other nodes are identified by node name.
      */
     private static String kernelName() {
         try {

@@ -21,8 +21,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads individual options. An error names the file, line, option, value and expected value. Each capability reads its
- * own options.
+ * Reads individual configuration options. An error names the file, line, option, value and expected value. Each
+ * subsystem uses this class to read its own options.
  */
 public final class Options {
     private static final int MAX_LENGTH_SHOWN = 60;
@@ -138,7 +138,8 @@ public final class Options {
     public Duration duration(String name, Duration min, Duration max) throws ConfigurationException {
         String expected =
                 "a time with its unit, " + min.toMillis() + " ms to " + max.toMillis() + " ms, such as 500 ms or 2 s";
-        // The parser reads a bare number as milliseconds, even if it is quoted or comes from an environment variable.
+        // Require a unit. HOCON would read a bare number as milliseconds, even if it is quoted or comes from an
+        // environment variable.
         if (!String.valueOf(value(name).unwrapped()).matches(".*\\p{L}\\s*")) {
             throw invalid(name, value(name), expected);
         }
@@ -200,7 +201,7 @@ public final class Options {
 
     private int number(String name, String expected, int min, int max) throws ConfigurationException {
         double exact = read(name, expected, () -> config.getDouble(name));
-        if (config.getString(name).matches("\\d{1,3}\\.\\d{3}")) { // 10.000 would be read as 10.
+        if (config.getString(name).matches("\\d{1,3}\\.\\d{3}")) { // Reject a thousands separator: 10.000 would be read as 10.
             throw new ConfigurationException(where(value(name).origin()) + name + " = " + config.getString(name)
                     + ", expected " + expected + ", without a thousands separator");
         }

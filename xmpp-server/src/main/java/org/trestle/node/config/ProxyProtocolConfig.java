@@ -22,7 +22,7 @@ public record ProxyProtocolConfig(String option, List<IpNetwork> networks) {
                 option, options.list(option, "a list of networks, such as [\"10.1.0.5/32\"]", IpNetwork::of));
     }
 
-    /** Returns the rules for a port on which only these networks send a header. */
+    /** Returns the PROXY protocol rules for a port on which only the configured {@link #networks} send a header. */
     public ProxyProtocol rules() {
         return rules(List.of(), List.of());
     }

@@ -1,6 +1,6 @@
 /**
  * Reads the node's configuration file, reports invalid options, and defines the options that all parts of a node use.
- * Each capability has a record of its own options and reads it with {@link org.trestle.node.config.Options}.
+ * Each subsystem has a record of its own options and reads it with {@link org.trestle.node.config.Options}.
  */
 @NullMarked
 package org.trestle.node.config;

@@ -20,7 +20,10 @@ import org.trestle.xmpp.feature.calls.space.SpaceException;
 
 /** Blocks a console thread until an asynchronous operation completes, and converts failures to operator messages. */
 public final class Await {
-    /** The timeout for one change of the replicated state. The commit's own timeout is much shorter. */
+    /**
+     * How long a command waits for one change of the replicated state. The commit normally fails earlier, because its
+     * own timeout is much shorter.
+     */
     public static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(30);
 
     /** The timeout for a membership change, which may have to copy the whole state to a new member. */

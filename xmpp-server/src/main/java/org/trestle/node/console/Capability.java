@@ -14,14 +14,14 @@ public interface Capability extends AutoCloseable {
     /** Returns the name used in log messages. */
     String name();
 
-    /** Returns the commands of this capability: its static {@link CommandDefinition}s, bound to their handlers. */
+    /** Returns this subsystem's console commands: its static {@link CommandDefinition}s, bound to their handlers. */
     default List<ConsoleCommand<?>> commands() {
         return List.of();
     }
 
     /**
-     * Returns the results of checking the prerequisites for serving; a failed check names the remedy. The list is empty
-     * if the capability is disabled.
+     * Checks this subsystem's prerequisites for serving clients, and returns the results. A failed check names the
+     * remedy. The list is empty if the subsystem is disabled.
      */
     default List<CheckResult> checks() {
         return List.of();
@@ -35,7 +35,10 @@ public interface Capability extends AutoCloseable {
         return List.of();
     }
 
-    /** Returns the functions that are not verified if {@link #findings} fails or times out. */
+    /**
+     * Returns the server functions, such as logins, that {@link #findings} checks. They are reported as not verified if
+     * that method fails or times out.
+     */
     default Set<ServerFunction> diagnosedFunctions() {
         return EnumSet.allOf(ServerFunction.class);
     }

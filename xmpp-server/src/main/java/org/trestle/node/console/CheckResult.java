@@ -7,8 +7,8 @@ import org.trestle.turn.journal.TerminalEscaper;
 /** The outcome of one step or health check. */
 public record CheckResult(boolean success, String message) {
     /**
-     * The option that makes the exit code report whether the node is serving. Without it the exit code is 0, which
-     * existing scripts expect.
+     * The option that makes a status command's exit code show whether the node is serving clients. Without the option
+     * the exit code is always 0, as existing scripts expect.
      */
     public static final String OPTION = "--check";
 

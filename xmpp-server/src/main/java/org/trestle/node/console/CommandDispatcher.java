@@ -18,7 +18,7 @@ import org.trestle.turn.journal.TerminalEscaper;
 
 /** Parses a command line, runs the command, and prints its result. */
 public final class CommandDispatcher implements Console {
-    /** The maximum width of the usage column in help. A longer usage is ignored when the summaries are aligned. */
+    /** The maximum width of the usage column in the help output. A longer usage text does not widen the column. */
     private static final int MAX_USAGE_COLUMNS = 81;
 
     private static final Logger log = LoggerFactory.getLogger(CommandDispatcher.class);
@@ -92,7 +92,7 @@ public final class CommandDispatcher implements Console {
         typed.addAll(invocation.arguments());
         if (typed.size() > 1
                 && typed.get(0)
-                        .equals("trestle")) { // The operator has entered the shell form of a command at the SSH prompt.
+                        .equals("trestle")) { // Ignore a leading "trestle", which operators may type at the SSH prompt as they would in a shell.
             typed.remove(0);
         }
         boolean json = typed.remove(JSON);

@@ -77,8 +77,8 @@ public final class CommandMatcher {
     }
 
     /**
-     * Returns the command words that {@code word} abbreviates: only the word itself on an exact match, and none where
-     * an argument is expected.
+     * Returns the command words that {@code word} may abbreviate after the words {@code before}. An exact match returns
+     * only that word. The result is empty if an argument is expected at this position.
      */
     private List<String> beginningWith(String word, List<String> before) {
         Set<String> next = next(before);
@@ -121,8 +121,9 @@ public final class CommandMatcher {
     }
 
     /**
-     * Returns the first two words of each command whose second word is {@code word}. Users omit the first word of "xmpp
-     * doctor", for example, because the command is "trestle doctor" in a shell.
+     * Finds the commands that the user may have meant if they omitted the first word, and returns the first two words
+     * of each. For example, "doctor" yields "xmpp doctor"; users omit "xmpp" because the shell form is "trestle
+     * doctor".
      */
     private List<String> withFirstWordOmitted(String word) {
         return commands.stream()

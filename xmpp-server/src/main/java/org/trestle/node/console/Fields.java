@@ -179,7 +179,7 @@ public final class Fields<T> implements Schema<T> {
         json.writeStringField("type", "object");
         json.writeObjectFieldStart("properties");
         Set<String> described =
-                new HashSet<>(); // A JSON field may be declared with two labels, of which only one is shown at a time.
+                new HashSet<>(); // Describe each JSON name only once. A field may be declared twice, with alternative labels for the text output.
         for (Field<T, ?> field : fields) {
             if (described.add(field.name())) {
                 field.describe(json);

@@ -10,12 +10,12 @@ import org.trestle.turn.journal.TerminalEscaper;
  * something works, and {@link #notVerified} records a check that reached no conclusion.
  *
  * @param layer the layer of the check; a problem in a lower layer explains problems in higher ones
- * @param functions the functions that the outcome applies to. A problem without functions is a warning: everything
- *     still works.
+ * @param functions the server functions, such as logins, that the outcome applies to. A problem that affects no
+ *     function is only a warning.
  * @param description the description, with evidence
  * @param remedy the remedy for a problem, or the way to obtain missing evidence; often a command to run
- * @param mayStop the functions that this problem can break. If another finding reports that one of them fails because
- *     credentials are refused, this problem is reported as the cause.
+ * @param mayStop the server functions that this problem can break. If another finding shows that one of them fails
+ *     because credentials are refused, this problem is reported as the cause.
  */
 public record Finding(
         CheckOutcome outcome,
@@ -25,7 +25,7 @@ public record Finding(
         String remedy,
         Set<ServerFunction> mayStop) {
 
-    /** The layers, from lowest to highest. */
+    /** The layers of the system to which a diagnostic check can belong, from lowest to highest. */
     public enum Layer {
         /** The host: its disk, clock, files and ports. */
         MACHINE,
@@ -38,7 +38,10 @@ public record Finding(
         LOGIN,
         /** The network path between the endpoints. */
         NETWORK,
-        /** Whether clients trust a certificate that is otherwise valid. Users can override this, so it comes last. */
+        /**
+         * Whether clients trust a certificate that is otherwise valid. This is the last layer, because users can choose
+         * to accept an untrusted certificate.
+         */
         TRUST
     }
 
@@ -54,7 +57,10 @@ public record Finding(
         mayStop = Set.copyOf(mayStop);
     }
 
-    /** Creates a problem that makes the functions {@code stops} fail, or a warning if there are none. */
+    /**
+     * Creates a finding for a problem. {@code stops} lists the server functions that the problem breaks; if it is
+     * empty, the finding is only a warning.
+     */
     public Finding(Layer layer, Set<ServerFunction> stops, String description, String remedy) {
         this(layer, stops, description, remedy, Set.of());
     }
@@ -65,9 +71,10 @@ public record Finding(
     }
 
     /**
-     * Records what a check has observed to work.
+     * Creates a finding for a successful check.
      *
-     * @param proves the functions that this evidence proves from end to end; empty if it covers only a prerequisite
+     * @param proves the server functions that this evidence proves to work from end to end; empty if it covers only a
+     *     prerequisite
      */
     public static Finding verified(Layer layer, Set<ServerFunction> proves, String evidence) {
         return new Finding(CheckOutcome.VERIFIED, layer, proves, evidence, "", Set.of());
@@ -83,7 +90,10 @@ public record Finding(
         return new Finding(CheckOutcome.NOT_VERIFIED, layer, inDoubt, reason, howToVerify, Set.of());
     }
 
-    /** Records that these nodes did not answer. All checks produce the same finding, so the doctor lists it once. */
+    /**
+     * Creates a finding that says that these nodes did not answer. Every check creates the same finding, so {@code xmpp
+     * doctor} lists it only once.
+     */
     public static Finding silentNodes(List<String> nodes) {
         return notVerified(
                 Layer.CLUSTER,

@@ -14,8 +14,8 @@ public final class ReadBarrier {
     private ReadBarrier() {}
 
     /**
-     * Waits until this node has applied every entry committed before the call, and warns if it cannot confirm that.
-     * Read-only commands never fail for lack of a quorum, because that is when they are needed most.
+     * Waits until this node has applied every entry committed before the call, and prints a warning if it cannot
+     * confirm that. It does not fail without a quorum, because operators need read-only commands most during an outage.
      */
     public static void await(Cluster cluster, Request request) {
         if (!cluster.serving()) {
@@ -40,7 +40,8 @@ public final class ReadBarrier {
                 .flatMap(peer -> Stream.ofNullable(peer.lastHeard()))
                 .sorted()
                 .toList();
-        // This node and the most recently heard peers form a majority, so the oldest of those contacts gives the age.
+        // A majority consists of this node and the peers that it heard from most recently. The oldest contact among
+        // those peers is therefore the last contact with a majority.
         int others = status.peers().size() / 2;
         return others == 0 || lastContacts.size() < others
                 ? ""

@@ -16,7 +16,9 @@ import org.trestle.node.shell.Terminal;
  */
 public record Request(List<String> arguments, Map<String, String> options, Terminal terminal, boolean batch) {
 
-    /** Creates a request from a program. */
+    /**
+     * Creates a request in batch mode, for a caller that is a program and reads the output only when it is complete.
+     */
     public Request(List<String> arguments, Map<String, String> options, Terminal terminal) {
         this(arguments, options, terminal, true);
     }

@@ -7,7 +7,7 @@ import org.trestle.node.shell.ConsoleException;
 
 /**
  * Reads a secret from a file. The secret is the first non-empty line, because password managers put notes below it.
- * Ambiguous input is rejected, because a wrong secret cannot be inspected later.
+ * Ambiguous input is rejected, because an operator cannot view the stored secret later to find the mistake.
  */
 public final class SecretFileParser {
     /** Matches a labelled line such as "password: secret". */

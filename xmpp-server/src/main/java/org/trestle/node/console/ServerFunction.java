@@ -19,7 +19,7 @@ public enum ServerFunction {
         return jsonName;
     }
 
-    /** Returns a sentence that is true when the function works. */
+    /** Returns the statement that diagnostic reports use to say that this server function works. */
     public String description() {
         return description;
     }

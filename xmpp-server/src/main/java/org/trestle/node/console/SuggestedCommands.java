@@ -5,15 +5,18 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Rewrites the commands that messages suggest so that they can be run in a shell. A package installation has only the
- * programs {@code trestle} and {@code xmpp}. {@code trestle} accepts every command; there is never a program named
- * {@code node}.
+ * Rewrites the commands that messages suggest, so that they can be run in a shell. For example, a {@code node} command
+ * gets the prefix {@code trestle}, because there is no executable named {@code node}. A package installation has only
+ * the executables {@code trestle}, which accepts every command, and {@code xmpp}.
  */
 final class SuggestedCommands {
-    /** Matches a command after a double quote, or after a colon at the end of a sentence. */
+    /** Matches the first two words of a suggested command, which follows a double quote or a colon in a message. */
     private static final Pattern SUGGESTED = Pattern.compile("(?<=\"|: )([a-z]+) ([a-z-]+)");
 
-    /** The command families that only the program {@code trestle} runs. */
+    /**
+     * The first words of the commands that never have an executable of their own, and so always need the prefix
+     * {@code trestle}.
+     */
     private static final List<String> WITHOUT_PROGRAM = List.of("node", "edge", "space", "call", "bridge");
 
     /**
@@ -29,10 +32,10 @@ final class SuggestedCommands {
     }
 
     /**
-     * Prefixes suggested commands with {@code trestle} where necessary.
+     * Prefixes the commands that a message suggests with {@code trestle} where necessary.
      *
-     * @param program the program that the user ran. A name other than {@code trestle} or {@code xmpp} shows that this
-     *     installation has the separate programs, such as {@code turn}, whose commands need no prefix.
+     * @param program the executable that the user ran. If it is neither {@code trestle} nor {@code xmpp}, this
+     *     installation has separate executables such as {@code turn}, and their commands need no prefix.
      */
     String forShell(String text, String program) {
         boolean hasAll = !program.equals("trestle") && !program.equals("xmpp");

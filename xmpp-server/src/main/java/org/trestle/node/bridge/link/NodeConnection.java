@@ -29,7 +29,10 @@ import org.trestle.xmpp.xml.XmlWriter;
 final class NodeConnection extends SimpleChannelInboundHandler<ByteBuf> {
     private static final Logger log = LoggerFactory.getLogger(NodeConnection.class);
 
-    /** These limits exceed any that a node applies to clients, so that a forwarded stanza cannot end the stream. */
+    /**
+     * The XML limits for the stream from a node. They are higher than any limits that a node applies to clients, so a
+     * stanza that the node has accepted and forwarded cannot break this stream.
+     */
     private static final XmlLimits LIMITS = new XmlLimits(32 << 20, 200, 256, 1024, 1024, 4096);
 
     /** Receives the events of a connection. */
@@ -69,7 +72,10 @@ final class NodeConnection extends SimpleChannelInboundHandler<ByteBuf> {
         return authenticated;
     }
 
-    /** Returns whether the node has sent anything, which distinguishes a refusal from a node that is down. */
+    /**
+     * Returns whether the node has sent any data on this connection. This distinguishes a node that refused the bridge
+     * from a node that is down.
+     */
     boolean wasAnswered() {
         return answered;
     }
@@ -89,7 +95,10 @@ final class NodeConnection extends SimpleChannelInboundHandler<ByteBuf> {
         write(text.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Ends the stream, so that the node returns stanzas for the bridge at once instead of queuing them. */
+    /**
+     * Closes the stream cleanly. The node then bounces stanzas for the bridge immediately, instead of queuing them
+     * until the bridge reconnects.
+     */
     void closeGracefully() {
         write("</stream:stream>");
         close("the bridge is stopping");
@@ -143,7 +152,8 @@ final class NodeConnection extends SimpleChannelInboundHandler<ByteBuf> {
             try {
                 events.received(this, valid.stanza());
             } catch (RuntimeException internalError) {
-                // The connection carries every call, so a failure with one stanza must not close it.
+                // Log the error and continue: all calls share this connection, so a failure with one stanza must not
+                // close it.
                 log.error(
                         "internal error while handling a stanza from {}",
                         valid.stanza().from(),

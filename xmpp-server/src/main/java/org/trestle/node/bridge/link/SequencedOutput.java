@@ -22,10 +22,16 @@ final class SequencedOutput {
     private long bytes;
     private long acknowledged;
 
-    /** The count in the request that is in flight, or -1. */
+    /**
+     * The stanza count that the pending acknowledgement request asks the node to confirm, or -1 if no request is
+     * pending.
+     */
     private long requested = -1;
 
-    /** Returns a request that any node answers and that counts in no sequence, for testing a standby connection. */
+    /**
+     * Returns an IQ request for testing that a standby connection is alive. Any node answers it, and it does not affect
+     * the stanza sequence numbers.
+     */
     static byte[] probe() {
         return request("probe", "probe", 0);
     }
@@ -50,7 +56,10 @@ final class SequencedOutput {
         return true;
     }
 
-    /** Continues on another connection, or on none. */
+    /**
+     * Switches to the connection {@code next} and resends all unacknowledged stanzas on it. If {@code next} is null,
+     * stanzas are only queued from now on.
+     */
     void switchTo(@Nullable Consumer<byte[]> next) {
         connection = next;
         if (next != null) {
@@ -59,7 +68,10 @@ final class SequencedOutput {
         }
     }
 
-    /** Handles an IQ response, and returns whether it answered the pending request. */
+    /**
+     * Handles an IQ response, and returns whether it answers the pending acknowledgement request. On success, the
+     * acknowledged stanzas are removed from the queue.
+     */
     boolean answered(String id, boolean success) {
         if (requested < 0 || !id.equals(ID_PREFIX + requested)) {
             return false;

@@ -7,7 +7,10 @@ import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.xml.Element;
 
-/** The call bridge's way to the cluster. It must be used on the bridge's event loop, on which its stages also complete. */
+/**
+ * The call bridge's connection to the XMPP cluster. It must be used on the bridge's event loop, on which its stages
+ * also complete.
+ */
 public interface ServerLink {
     /** Returns the bridge's own domain. */
     DomainJid domain();
