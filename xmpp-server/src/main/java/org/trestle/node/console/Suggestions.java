@@ -21,10 +21,10 @@ public final class Suggestions {
     }
 
     /**
-     * One suggestion.
+     * One suggestion for completing a command line.
      *
      * @param word the text to insert; null if {@code shown} is only a placeholder
-     * @param description the description
+     * @param description the help text that is displayed next to the suggestion
      */
     public record Suggestion(@Nullable String word, String shown, String description) {
         private static Suggestion of(String word, String description) {

@@ -64,9 +64,9 @@ public record Usage(String text, List<Parameter> arguments, List<Parameter> opti
                         parameter -> parameter.choices().isEmpty() ? null : parameter.choices());
 
         /**
-         * Returns the field name in the HTTP API, which is the parameter's name without leading hyphens. A choice of
-         * fixed words is named {@code value}, and the option {@code --password-file} becomes {@code password}, which
-         * holds the secret itself.
+         * Returns this parameter's field name in the HTTP API, normally its name without leading hyphens. A parameter
+         * that is a choice of fixed words is named {@code value}. An option that names a secret's file loses the suffix
+         * ({@code --password-file} becomes {@code password}), because the API field holds the secret itself.
          */
         public String field() {
             if (!choices.isEmpty()) {

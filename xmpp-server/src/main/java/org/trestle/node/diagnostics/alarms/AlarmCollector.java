@@ -24,8 +24,8 @@ public final class AlarmCollector {
     private static final String SUBJECT = "alarms";
 
     /**
-     * The timeout for collecting all alarms. It is longer than the timeout for querying one node, and shorter than that
-     * of the doctor command.
+     * The timeout for collecting the alarms of all nodes. It must be longer than the timeout for querying one node, and
+     * shorter than the timeout of {@code xmpp doctor}.
      */
     private static final Duration QUERY_TIMEOUT = Duration.ofSeconds(4);
 
@@ -39,7 +39,10 @@ public final class AlarmCollector {
      * @param node the name of the reporting node; empty if this node sees the alarm itself
      */
     public record ReportedAlarm(ActiveAlarm active, String node) {
-        /** Returns the description, prefixed with the reporting node's name where necessary. */
+        /**
+         * Returns the alarm's description. If another node reported the alarm, that node's name is prepended unless the
+         * description already contains it.
+         */
         public String description() {
             String description = active.alarm().description();
             return node.isEmpty() || description.contains(node) ? description : node + ": " + description;
@@ -109,8 +112,8 @@ public final class AlarmCollector {
     }
 
     /**
-     * Decodes another node's alarm. An alarm without a subject concerns that node itself, so it gets a node-specific
-     * ID.
+     * Decodes an alarm that another node reported. An alarm with an empty {@link Alarm#about} concerns the reporting
+     * node itself, so the node's name is included in its ID to keep it distinct from the same alarm on other nodes.
      */
     private static ActiveAlarm active(String node, List<String> row) {
         String id = row.get(3).isEmpty()

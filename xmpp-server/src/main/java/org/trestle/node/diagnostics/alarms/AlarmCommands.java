@@ -34,8 +34,8 @@ public final class AlarmCommands implements Capability {
             Fields.lines("alarms", ALARM, AlarmCommands::line, "this node sees no active alarms");
 
     /**
-     * The alarm types that are not converted to findings when this node raises them, because the doctor's own checks
-     * report the same conditions and also determine their impact.
+     * The types of this node's alarms that are left out of the {@code xmpp doctor} report. That command has its own
+     * checks for the same conditions, and those checks also determine the impact.
      */
     private static final Set<String> COVERED_BY_DOCTOR = Set.of(
             Alarm.SPACES_UNAVAILABLE,

@@ -86,7 +86,10 @@ public final class AlarmTracker implements AutoCloseable {
         }
     }
 
-    /** Derives the ID from the key, so that the same condition has the same ID on every node. */
+    /**
+     * Derives an alarm's ID from the key that identifies its condition, so that the same condition has the same ID on
+     * every node.
+     */
     private static String id(String key) {
         return UUID.nameUUIDFromBytes(key.getBytes(StandardCharsets.UTF_8)).toString();
     }

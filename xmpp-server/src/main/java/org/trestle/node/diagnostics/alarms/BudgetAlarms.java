@@ -14,8 +14,9 @@ import org.trestle.cluster.budget.Budget;
 import org.trestle.cluster.budget.Resource;
 
 /**
- * Raises an alarm for each {@link Budget} that is nearly full or has recently refused a consumer. A refusal raises the
- * alarm at any fill level, because a budget refuses untrusted consumers long before it is full.
+ * Raises an alarm for each node-wide resource limit ({@link Budget}) that is nearly exhausted or has recently caused a
+ * refusal. A refusal raises the alarm at any usage level, because untrusted consumers are refused long before the limit
+ * is reached.
  */
 public final class BudgetAlarms implements AlarmTracker.Source {
     private static final int ALARM_PERCENT = 80;

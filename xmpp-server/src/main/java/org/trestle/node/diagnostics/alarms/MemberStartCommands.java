@@ -11,8 +11,8 @@ import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.NodeId;
 
 /**
- * Remembers the command that starts each member. The members may be installed in different ways, and a member cannot be
- * asked once it is down. Thread-safe.
+ * Caches, for each cluster member, the shell command that starts it, so that an alarm can suggest that command. The
+ * members may be installed in different ways, and a member cannot be asked once it is down. Thread-safe.
  */
 public final class MemberStartCommands {
     private static final String SUBJECT = "node.start-command";
@@ -21,7 +21,7 @@ public final class MemberStartCommands {
     private final String own;
     private final Map<NodeId, String> commands = new ConcurrentHashMap<>();
 
-    /** The members that have been asked since they last came up. */
+    /** The members that have been asked for their start command since they last came up. */
     private final Set<NodeId> asked = ConcurrentHashMap.newKeySet();
 
     /** @param own the command that starts this node */
@@ -32,7 +32,7 @@ public final class MemberStartCommands {
                 .register(SUBJECT, request -> CompletableFuture.completedFuture(own.getBytes(StandardCharsets.UTF_8)));
     }
 
-    /** Asks the members that have come up since the last call. Does not block. */
+    /** Requests the start command from each member that has come up since the last call. Does not block. */
     void refresh(List<Peer> peers) {
         commands.keySet().retainAll(peers.stream().map(Peer::id).toList());
         List<NodeId> up = peers.stream()
@@ -53,7 +53,9 @@ public final class MemberStartCommands {
         }
     }
 
-    /** Returns the member's command. If it is unknown, the member is assumed to be installed like this node. */
+    /**
+     * Returns the shell command that starts the member. If it is unknown, this node's own start command is returned.
+     */
     String of(Peer peer) {
         return commands.getOrDefault(
                 peer.id(), own.replaceFirst(" run --.*", " run --config <file>").replaceFirst(" pod .*", " pod <pod>"));

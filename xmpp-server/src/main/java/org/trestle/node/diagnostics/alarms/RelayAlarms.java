@@ -20,8 +20,8 @@ public final class RelayAlarms implements AlarmTracker.Source {
     private static final Duration REFUSAL_WINDOW = Duration.ofMinutes(10);
 
     /**
-     * The refusal causes that indicate a misconfiguration. An attacker who guesses credentials knows no valid user or
-     * key, and is therefore refused with another cause.
+     * The causes of refused TURN requests that indicate a misconfigured client rather than an attack. They require a
+     * valid user name or key, which an attacker who guesses credentials does not know.
      */
     private static final Set<RelayRefusal> MISCONFIGURATION_CAUSES = EnumSet.of(
             RelayRefusal.WRONG_PASSWORD,
@@ -30,7 +30,10 @@ public final class RelayAlarms implements AlarmTracker.Source {
             RelayRefusal.NOT_YET_VALID,
             RelayRefusal.SWITCHED_OFF);
 
-    /** The prefix bits of unique local addresses (RFC 4193). Multicast addresses also match, but are never a source. */
+    /**
+     * The first byte of IPv6 unique local addresses (RFC 4193), used as a bit mask. Multicast addresses also match the
+     * mask, but they never occur as a source address.
+     */
     private static final int UNIQUE_LOCAL = 0xfc;
 
     private final RelayEventLogger journal;

@@ -11,7 +11,7 @@ import org.trestle.turn.journal.RefusalSummary;
  * Raises alarms for repeatedly refused components that match no configured call bridge and are probably misconfigured.
  */
 final class UnknownBridgeAlarms {
-    /** The remedy for each cause. */
+    /** The advice to the operator for each cause of a refused component login. */
     private static final Map<String, String> REMEDIES = Map.of(
             "no-call-bridge",
                     "correct the name in the call bridge's settings, or add the call bridge; \"xmpp "
@@ -32,8 +32,8 @@ final class UnknownBridgeAlarms {
     private static final int MAX_ALARMS = 5;
 
     /**
-     * For each component, the number of refusals that preceded its current series of attempts. They are subtracted from
-     * its total, so that old refusals do not raise an alarm.
+     * Each component's total number of refused logins before its current series of attempts began. This baseline is
+     * subtracted from the current total, so that old refusals do not raise an alarm.
      */
     private final Map<String, Long> before = new ConcurrentHashMap<>();
 

@@ -23,8 +23,9 @@ public final class ClockCheck {
     private static final Duration MAX_OFFSET = Duration.ofSeconds(5);
 
     /**
-     * The clock offset from which a wrong clock is considered a possible cause of media failures. The credentials of a
-     * relay probe are valid for only one minute longer than this, so a larger offset makes the probe fail.
+     * The clock offset above which a wrong clock is reported as a possible cause of media failures. It is one minute
+     * less than the lifetime of the TURN credentials that the relay probe uses, so a larger offset can make that probe
+     * fail.
      */
     private static final Duration HARMFUL_OFFSET = Duration.ofMinutes(4);
 
@@ -48,7 +49,8 @@ public final class ClockCheck {
             Map<String, Duration> ahead = new LinkedHashMap<>();
             answers.rows().forEach((node, rows) -> {
                 Instant there = Instant.parse(rows.get(0).get(0));
-                // The remote clock was read at some time between the request and the last response.
+                // The other node read its clock at some time between "asked" and "answered", so only a reading outside
+                // that interval shows an offset.
                 if (there.isBefore(asked.minus(MAX_OFFSET))) {
                     ahead.put(node, Duration.between(asked, there));
                 } else if (there.isAfter(answered.plus(MAX_OFFSET))) {

@@ -19,8 +19,9 @@ import org.trestle.node.console.Finding.Layer;
 import org.trestle.node.console.ServerFunction;
 
 /**
- * Checks that the owner of a data directory can read and write everything in it; a file may have been restored as root.
- * The check may run as a different user than the node, so it examines owners and permissions. It changes nothing.
+ * Checks that the owner of a data directory can read and write every file in it, which may not be so after root has
+ * restored files. The check may run as a different user than the node, so it inspects ownership and permissions instead
+ * of opening the files. It changes nothing.
  */
 public final class DataDirectoryCheck {
     private final Path data;
@@ -94,7 +95,8 @@ public final class DataDirectoryCheck {
         boolean isOpen = attributes.owner().equals(owner)
                 ? allowed.containsAll(Set.of(PosixFilePermission.OWNER_READ, PosixFilePermission.OWNER_WRITE))
                 : allowed.containsAll(Set.of(PosixFilePermission.OTHERS_READ, PosixFilePermission.OTHERS_WRITE));
-        // Root can access everything, and a node that runs as root may have been given read-only files on purpose.
+        // Skip the check for a node that runs as root: root can access everything, and its files may be read-only on
+        // purpose.
         if (!isOpen && !owner.getName().equals("root")) {
             inaccessible.add(file);
         }

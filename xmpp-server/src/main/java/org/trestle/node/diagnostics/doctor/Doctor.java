@@ -23,8 +23,8 @@ import org.trestle.node.console.Finding;
 import org.trestle.node.shell.ConsoleException;
 
 /**
- * The command {@code xmpp doctor}. It runs the checks of all capabilities in parallel, with a timeout that suits
- * interactive use.
+ * The command {@code xmpp doctor}. It runs the diagnostic checks of all subsystems in parallel, with a timeout that
+ * suits interactive use.
  */
 public final class Doctor implements Capability {
     private static final Logger log = LoggerFactory.getLogger(Doctor.class);
@@ -36,7 +36,7 @@ public final class Doctor implements Capability {
     private final Duration timeout;
     private final ThreadPoolExecutor threads;
 
-    /** @param parts the capabilities to check */
+    /** @param parts the subsystems to check */
     public Doctor(List<Capability> parts) {
         this(parts, TIMEOUT);
     }
@@ -44,7 +44,7 @@ public final class Doctor implements Capability {
     Doctor(List<Capability> parts, Duration timeout) {
         this.timeout = timeout;
         this.parts = List.copyOf(parts);
-        // The queue holds the checks of two concurrent commands.
+        // Size the queue for two concurrent runs of "xmpp doctor", each with one task per subsystem.
         ArrayBlockingQueue<Runnable> waiting = new ArrayBlockingQueue<>(2 * this.parts.size());
         threads = new ThreadPoolExecutor(THREADS, THREADS, 10, TimeUnit.SECONDS, waiting, task -> {
             Thread made = new Thread(task, "doctor");
@@ -102,7 +102,10 @@ public final class Doctor implements Capability {
         return new DoctorReport(findings, strict);
     }
 
-    /** A check that did not finish might have found an outage, so the functions that it covers are not verified. */
+    /**
+     * Returns the finding for a check that did not finish. The check might have found an outage, so the server
+     * functions that it covers are reported as not verified.
+     */
     private static Finding incomplete(Capability part, String reason) {
         return Finding.notVerified(
                 Finding.Layer.MACHINE,

@@ -17,7 +17,8 @@ import org.trestle.node.console.Schema;
 import org.trestle.node.console.ServerFunction;
 
 /**
- * The result of the doctor: which functions are verified, which have failed, and which could not be verified.
+ * The result of {@code xmpp doctor}: which server functions, such as logins and media, are verified, which have failed,
+ * and which could not be verified.
  *
  * @param checks the results of all checks, with the root cause first: outages before warnings, and lower layers before
  *     the layers that depend on them
@@ -31,7 +32,11 @@ public record DoctorReport(List<Finding> checks, boolean strict) {
             .thenComparing(finding ->
                     finding.functions().stream().min(Comparator.naturalOrder()).orElse(ServerFunction.MEDIA));
 
-    /** @param because the check that decides the outcome; null if the function is not in use */
+    /**
+     * The diagnosis of one server function, such as logins.
+     *
+     * @param because the check that decides the outcome; null if the function is not in use
+     */
     private record Answer(
             ServerFunction function,
             CheckOutcome outcome,
@@ -90,10 +95,10 @@ public record DoctorReport(List<Finding> checks, boolean strict) {
     }
 
     /**
-     * Turns a finding into an outage of those functions in its {@link Finding#mayStop} that are failing. Any other
-     * finding is returned unchanged.
+     * Upgrades a finding to an outage if it explains an observed failure, that is, if its {@link Finding#mayStop}
+     * contains one of the server functions in {@code refused}. Otherwise returns the finding unchanged.
      *
-     * @param refused the functions that fail because credentials are refused
+     * @param refused the server functions that fail because credentials are refused
      */
     private static Finding explaining(Finding finding, Set<ServerFunction> refused) {
         Set<ServerFunction> explained =
@@ -123,7 +128,10 @@ public record DoctorReport(List<Finding> checks, boolean strict) {
         return checks.stream().filter(check -> check.outcome() == outcome).toList();
     }
 
-    /** A function works only if a check proves it, and no other check has failed or leaves it in doubt. */
+    /**
+     * Returns the outcome for each server function, which is the worst outcome among the checks that cover it. A
+     * function that no check covers is not verified.
+     */
     private List<Answer> answers() {
         return Stream.of(ServerFunction.values())
                 .map(function -> checks.stream()

@@ -40,7 +40,7 @@ public record HostResources(Path data, long free, long open, long maxDescriptors
         long open;
         try {
             open = unix.getOpenFileDescriptorCount();
-        } catch (InternalError noneLeft) { // Counting descriptors opens a directory, which itself needs a descriptor.
+        } catch (InternalError noneLeft) { // Counting descriptors needs a descriptor itself, so this error means that all are in use.
             open = maxDescriptors;
         }
         return new HostResources(data, free(data), open, maxDescriptors);
@@ -67,7 +67,7 @@ public record HostResources(Path data, long free, long open, long maxDescriptors
         return Stream.of(disk(), descriptors()).filter(Objects::nonNull).toList();
     }
 
-    /** Returns null if there is enough disk space. */
+    /** Returns a finding if the data directory's disk is full or nearly full, and otherwise null. */
     public @Nullable Finding disk() {
         if (free < 0 || free >= WARNING_FREE_BYTES) {
             return null;
@@ -81,7 +81,7 @@ public record HostResources(Path data, long free, long open, long maxDescriptors
                 "free some space on it: \"df -h " + data + "\" names the disk");
     }
 
-    /** Returns null if enough file descriptors are left. */
+    /** Returns a finding if the process is close to its file descriptor limit, and otherwise null. */
     public @Nullable Finding descriptors() {
         if (open < 0 || open * PERCENT <= maxDescriptors * WARNING_DESCRIPTOR_PERCENT) {
             return null;

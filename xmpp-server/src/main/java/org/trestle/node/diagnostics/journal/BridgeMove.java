@@ -31,7 +31,9 @@ record BridgeMove(
         return other.at().isBefore(at) ? other : this;
     }
 
-    /** Returns whether this entry is the reconnection that followed {@code lost}. */
+    /**
+     * Returns whether this entry records the reconnection of the call bridge whose disconnection {@code lost} records.
+     */
     boolean follows(BridgeMove lost) {
         return to != null && jid.equals(lost.jid) && change.startsWith(lost.change);
     }

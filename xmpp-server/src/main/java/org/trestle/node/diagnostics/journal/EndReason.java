@@ -6,7 +6,10 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Election;
 import org.trestle.cluster.api.NodeDownReason;
 
-/** Why a leader's term or a node's epoch ended. The names appear in JSON and in journal files, so they never change. */
+/**
+ * Why a leader's term or a node's epoch (its uninterrupted period of service) ended. The names appear in JSON and in
+ * journal files, so they must never change.
+ */
 enum EndReason {
     DISK_FULL("stopped because its disk was full", NodeDownReason.DISK_FULL),
     STOPPED("shut down gracefully", NodeDownReason.STOPPED),

@@ -8,13 +8,13 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.NodeDownReason;
 
 /**
- * A period during which a node served.
+ * A journal entry for one epoch of a node, that is, one uninterrupted period during which the node served clients.
  *
  * @param node the node's ID
  * @param epoch the number of the epoch, which is the same on all nodes
- * @param from null if no remaining node observed its start
- * @param to null while the epoch continues
- * @param reason null while the epoch continues
+ * @param from the start time; null if none of the remaining nodes observed it
+ * @param to the end time; null while the epoch continues
+ * @param reason why the epoch ended; null while it continues
  */
 record EpochEntry(
         String node,
@@ -27,8 +27,8 @@ record EpochEntry(
     static final String KIND = "run";
 
     /**
-     * Two reports of the same ending are at most this far apart. A later report is a different event, such as the
-     * removal of a dead node.
+     * Two reports that a node went down describe the same event if they are at most this far apart. A later report
+     * describes a different event, such as the removal of the dead node from the cluster.
      */
     private static final Duration SAME_EVENT_WINDOW = Duration.ofMinutes(1);
 
@@ -65,7 +65,7 @@ record EpochEntry(
         }
         return to.isAfter(other.to)
                 ? this
-                : other; // Prefer the report of the observer that had the latest contact with the node.
+                : other; // Prefer the later end time: it comes from the observer that was in contact with the node last.
     }
 
     @Override

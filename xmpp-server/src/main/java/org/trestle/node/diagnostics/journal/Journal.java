@@ -37,8 +37,8 @@ public final class Journal implements AutoCloseable {
     private static final Duration WRITE_DELAY = Duration.ofSeconds(1);
 
     /**
-     * How often the modification time of the journal is updated. After a power failure, the node knows the time of the
-     * failure with this precision.
+     * How often the journal file's modification time is updated. After a power failure, that timestamp tells the node
+     * when it went down, to within this interval.
      */
     private static final Duration MARK_INTERVAL = Duration.ofSeconds(10);
 
@@ -89,14 +89,14 @@ public final class Journal implements AutoCloseable {
 
     void begin() {
         subscriptions.add(cluster.onServing(now -> {
-            // A node that has joined a cluster discards its journal and adopts that of the cluster. A node that has
-            // left its cluster, or is its last member, keeps its journal.
+            // After joining a cluster, discard the old journal; the cluster's entries are fetched below. A node that
+            // has left its cluster, or is its last member, keeps its journal.
             if (now && !store.knows(cluster.self()) && cluster.status().peers().size() > 1) {
                 store.clear();
             }
             recorder.serving(now);
             if (now) {
-                collect(); // Fetch the events that this node missed.
+                collect(); // Fetch from the other nodes the events that this node missed.
             }
         }));
         mark();
@@ -150,7 +150,7 @@ public final class Journal implements AutoCloseable {
         }
     }
 
-    /** Updates the modification time of the file, which records until when this node was alive. */
+    /** Updates the journal file's modification time, so that after a crash it shows when this node was last alive. */
     private void mark() {
         if (closed) {
             return;
@@ -179,7 +179,10 @@ public final class Journal implements AutoCloseable {
         return cluster.status().leader() != null;
     }
 
-    /** Collects the entries of all nodes. This node also stores them, so that they survive the loss of the others. */
+    /**
+     * Collects the journal entries of all nodes. The entries are also stored locally, so that they survive the loss of
+     * the other nodes.
+     */
     CompletionStage<Collected> collect() {
         return query.query(SUBJECT).thenApply(answers -> {
             for (List<List<String>> rows : answers.rows().values()) {

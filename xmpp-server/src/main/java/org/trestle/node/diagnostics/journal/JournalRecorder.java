@@ -17,8 +17,8 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.time.Timers;
 
 /**
- * Records the events that this node observes. After a start or a partition, a node replays many old events. It records
- * events only while it serves, because only then does it observe them as they happen.
+ * Records the cluster events that this node observes. Events are recorded only while the node is serving clients. After
+ * a start or a partition, the node first replays many old events, whose real times it does not know.
  */
 final class JournalRecorder implements ClusterListener, Directory.Listener {
     private final Cluster cluster;
@@ -32,8 +32,8 @@ final class JournalRecorder implements ClusterListener, Directory.Listener {
     /**
      * The node that has, or last had, a call bridge's active connection.
      *
-     * @param gone when the call bridge lost its last connection, or null
-     * @param lost whether that happened because its node was lost
+     * @param gone the time at which the call bridge lost its last connection, or null while it is connected
+     * @param lost whether the call bridge was disconnected because its node went down
      */
     private record BridgeLocation(
             Attachment connection, String node, @Nullable Instant gone, boolean lost) {}
@@ -63,8 +63,8 @@ final class JournalRecorder implements ClusterListener, Directory.Listener {
     public void nodeUp(NodeId node, String name, long epoch) {
         EpochEntry run = new EpochEntry(node.value(), name, epoch, timers.now(), null, null);
         if (node.equals(cluster.self())) {
-            // This node is not serving yet when it applies the start of its own epoch, so serving(true) records the
-            // entry later.
+            // Keep this node's own entry for later. Events are recorded only while the node is serving, which it is not
+            // yet, so serving(true) records this entry.
             own = run;
         }
         if (started && cluster.serving()) {

@@ -12,7 +12,10 @@ import org.trestle.cluster.api.NodeId;
  * exceeds its limit. Thread-safe.
  */
 final class JournalStore {
-    /** The limit for leader terms and for node epochs. With one election per minute it is reached in a working day. */
+    /**
+     * The maximum number of journal entries for leader terms, and separately for nodes' periods of service. With one
+     * election per minute, it is reached in about eight hours.
+     */
     static final int MAX_ENTRIES = 500;
 
     static final int MAX_MOVES = 2000;
@@ -52,7 +55,7 @@ final class JournalStore {
         old.forEach(entry -> entries.remove(entry.key()));
     }
 
-    /** Returns whether the node has served before under its present node ID. */
+    /** Returns whether the journal contains a period of service for this node ID. */
     boolean knows(NodeId node) {
         return all().stream()
                 .anyMatch(entry -> entry instanceof EpochEntry run && run.node().equals(node.value()));

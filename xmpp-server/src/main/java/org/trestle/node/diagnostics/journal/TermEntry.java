@@ -25,8 +25,8 @@ record TermEntry(
     static final String KIND = "term";
 
     /**
-     * A node that observed an election more than this long after another node was partitioned or paused. The time
-     * without a leader that it reports then measures only its own outage.
+     * If a node observes an election more than this long after another node did, it is assumed to have been partitioned
+     * or paused. The time without a leader that it reports is then ignored, because it measures that node's own outage.
      */
     private static final Duration LATE_OBSERVATION = Duration.ofSeconds(1);
 
@@ -53,9 +53,10 @@ record TermEntry(
     }
 
     /**
-     * Returns whether {@code other} has the more accurate {@link #gap}. If the observations are more than
-     * {@link #LATE_OBSERVATION} apart, the earlier one is preferred. Otherwise the longer gap is preferred, because the
-     * leader that stepped down measured it from its very beginning.
+     * Returns whether {@code other} has the more accurate measurement of the time without a leader ({@link #gap}). If
+     * the two nodes observed the election more than {@link #LATE_OBSERVATION} apart, the earlier observation is
+     * preferred. Otherwise the longer measurement is preferred, because only the previous leader measures from the
+     * moment it stepped down.
      */
     private boolean better(TermEntry other) {
         if (gap == null || other.gap == null) {

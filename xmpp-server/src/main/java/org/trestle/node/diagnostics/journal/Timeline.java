@@ -10,11 +10,14 @@ import java.util.Map;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Arranges journal entries by term, each with the reason why it ended and the other events during it. */
+/**
+ * Groups journal entries by Raft term. Each term is listed with the reason why it ended and the other events that
+ * occurred during it.
+ */
 final class Timeline {
     /**
-     * The end of a leader's epoch and the end of its term count as one event if they are at most this far apart, which
-     * also allows for clock differences.
+     * If a leader's node went down within this time of the end of its term, the two are treated as one event. The
+     * window also allows for clock differences between the nodes.
      */
     private static final Duration SAME_EVENT_WINDOW = Duration.ofSeconds(5);
 
@@ -23,10 +26,10 @@ final class Timeline {
     private final List<BridgeMove> moves;
 
     /**
-     * One term with its events.
+     * One Raft term with its events.
      *
-     * @param to when its leader was last known to lead; null for the current term
-     * @param reason null for the current term, or if the reason is unknown
+     * @param to the last time at which its leader was known to lead; null for the current term
+     * @param reason why the term ended; null for the current term, or if the reason is unknown
      * @param gap how long there was no leader afterwards; null for the current term, or if it is unknown
      */
     record TermSummary(
@@ -64,8 +67,8 @@ final class Timeline {
     }
 
     /**
-     * Merges consecutive epochs of a node that was briefly unreachable but never declared lost into one period of
-     * service. {@code all} is ordered by epoch.
+     * Merges consecutive epochs of a node into one period of service if no downtime was recorded between them. This
+     * happens when a node is briefly unreachable but is never declared lost. {@code all} must be ordered by epoch.
      */
     private static List<EpochEntry> mergeEpochs(List<EpochEntry> all) {
         Map<String, EpochEntry> last = new HashMap<>();
@@ -127,7 +130,8 @@ final class Timeline {
         EndReason reason = run != null && run.reason() != null
                 ? EndReason.of(run.reason())
                 : next.stepDownReason() != null ? next.stepDownReason() : next.gap() == null ? null : EndReason.LATE;
-        // The loss of the leader's node is reported with the term, not as a separate event.
+        // Omit the loss of the leader's node from the term's events, because it is already reported as the reason why
+        // the term ended.
         String name = term.name();
         Instant lost = run == null ? null : run.to();
         return new TermSummary(
@@ -142,10 +146,10 @@ final class Timeline {
     }
 
     /**
-     * Returns the epoch of the term's leader that ended together with the term, or null if there is none.
+     * Returns the leader's period of service that ended together with its term, or null if there is none.
      *
-     * @param any whether to accept an epoch that ended at any time between the start of the term and {@code end}; true
-     *     if no node observed when the term ended
+     * @param any true if no node observed when the term ended; a period is then accepted if it ended at any time
+     *     between the start of the term and {@code end}
      */
     private @Nullable EpochEntry last(TermEntry term, Instant end, boolean any) {
         EpochEntry last = null;

@@ -10,8 +10,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Renders the metrics on its own thread, because some of them are read from files. Requests that arrive before a scrape has
- * started share it, so at most one scrape is queued. Thread-safe.
+ * Renders the metrics on a dedicated thread, because some of them are read from files. All requests that arrive while a
+ * scrape is queued receive the result of that scrape, so at most one is queued. Thread-safe.
  */
 public final class MetricsScraper implements AutoCloseable {
     private static final long IDLE_THREAD_SECONDS = 120;
@@ -27,7 +27,10 @@ public final class MetricsScraper implements AutoCloseable {
     private final Object lock = new Object();
     private @Nullable CompletableFuture<String> queued;
 
-    /** Meters that are computed only when they are scraped. A node that nobody monitors does not pay for them. */
+    /**
+     * A source of metrics that are computed only when they are scraped, so that they cost nothing on a node that is not
+     * monitored.
+     */
     @FunctionalInterface
     public interface Source {
         /** Registers or updates the meters. Runs on the scraper's thread before each scrape, and may block. */

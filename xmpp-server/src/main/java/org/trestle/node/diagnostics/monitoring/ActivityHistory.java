@@ -14,7 +14,10 @@ final class ActivityHistory {
     static final Duration RETENTION = Duration.ofHours(24);
     private static final long MAX_SAMPLES = RETENTION.dividedBy(INTERVAL);
 
-    /** Reads the current totals and labels them with the given slot. */
+    /**
+     * Reads the current values of the activity counters. The argument is the number of the sampling interval to record
+     * in the result.
+     */
     private final Function<Long, ActivitySample> counters;
 
     private final Deque<ActivitySample> samples = new ArrayDeque<>();

@@ -16,7 +16,12 @@ import java.util.stream.Stream;
 record ActivityRange(long step, List<ActivitySample> samples) {
     static final int MAX_POINTS = 360;
 
-    /** Sums the samples of the complete intervals within {@code length} before the slot {@code now}. */
+    /**
+     * Sums the samples into intervals that cover the last {@code length} of time. The current, incomplete interval is
+     * omitted.
+     *
+     * @param now the number of the current sampling interval
+     */
     static ActivityRange of(Stream<ActivitySample> samples, Duration length, long now) {
         long slots = length.dividedBy(ActivityHistory.INTERVAL);
         long step = Math.max(1, (slots + MAX_POINTS - 1) / MAX_POINTS);

@@ -10,7 +10,7 @@ import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.node.settings.SharedSettings;
 
-/** Looks up the nodes to which call bridges are connected in the replicated directory. */
+/** Uses the replicated session directory to find the nodes to which each call bridge is connected. */
 public record BridgeLocations(Cluster cluster, CallBridges callBridges, SharedSettings settings) {
 
     /**

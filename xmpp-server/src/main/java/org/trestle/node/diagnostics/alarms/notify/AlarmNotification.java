@@ -70,7 +70,7 @@ record AlarmNotification(Event event, String id, Alarm alarm, String node, Insta
             json.writeStringField("failureReason", alarm.reason());
             json.writeStringField("words", alarm.description());
             json.writeStringField("cure", alarm.remedy());
-            json.writeStringField("text", subject()); // Chat services display this field.
+            json.writeStringField("text", subject()); // Chat services display the "text" field as the message.
             json.writeStringField("node", node);
             json.writeStringField("at", at.toString());
             json.writeNumberField("heldBack", suppressed);

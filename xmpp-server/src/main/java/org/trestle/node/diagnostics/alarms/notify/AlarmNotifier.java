@@ -28,9 +28,9 @@ import org.trestle.node.diagnostics.alarms.AlarmTracker.ActiveAlarm;
 import org.trestle.node.sessions.TextRows;
 
 /**
- * Sends notifications when alarms are raised and cleared. The first node to record an alarm in the replicated table
- * sends both notifications; if that node is down, the leader sends the second. A node without a quorum reports only the
- * loss of quorum, and does so without coordination.
+ * Sends a notification when an alarm is raised and another when it clears. The first node to record the alarm in a
+ * replicated table sends both. If that node is down when the alarm clears, the leader sends the second notification. A
+ * node without a quorum cannot coordinate with the others, so it reports only its own loss of quorum.
  */
 public final class AlarmNotifier implements AutoCloseable {
     private static final String TABLE = "alarms-told";
@@ -153,8 +153,8 @@ public final class AlarmNotifier implements AutoCloseable {
     }
 
     /**
-     * Reports the loss and recovery of quorum. No other node can report them on this node's behalf. This node's other
-     * alarms during that time are only consequences of the lost quorum.
+     * Sends notifications when this node loses and regains its quorum, which no other node can report for it. Other
+     * alarms are not sent while the quorum is lost, because they are only consequences of that loss.
      */
     private void reportQuorum(List<ActiveAlarm> active) {
         for (ActiveAlarm each : active) {

@@ -17,7 +17,10 @@ import org.trestle.node.diagnostics.alarms.notify.NotificationConfig.Mail;
 final class EhloName {
     private EhloName() {}
 
-    /** Returns the node's advertised name, the host's name, or the local address towards the server. It blocks. */
+    /**
+     * Returns the name to send in EHLO: the node's advertised name, or else the host name, or else the local IP address
+     * of the route to the mail server. It blocks.
+     */
     static String of(Mail config) {
         String advertised = config.nodeAddress();
         if (advertised != null && isQualified(advertised)) {
@@ -45,7 +48,7 @@ final class EhloName {
             socket.connect(new InetSocketAddress(config.server(), config.port()));
             return socket.getLocalAddress();
         } catch (IOException unreachable) {
-            return InetAddress.getLoopbackAddress(); // The SMTP connection will fail too, and reports the cause.
+            return InetAddress.getLoopbackAddress(); // Ignore the error: the SMTP connection will fail for the same reason and report it.
         }
     }
 

@@ -75,14 +75,15 @@ record MailChannel(Mail config) implements NotificationChannel {
         properties.setProperty("mail.smtp.localhost", EhloName.of(config));
         properties.setProperty("mail.smtp.sendpartial", "true");
         properties.setProperty(
-                "mail.from", config.from()); // The library's default Message-ID would contain the host's short name.
+                "mail.from", config.from()); // The library derives the Message-ID from this address; by default it would use the unqualified host name.
         properties.setProperty("mail.smtp.auth", Boolean.toString(config.user() != null));
         properties.setProperty("mail.smtp.ssl.enable", Boolean.toString(config.security() == Security.TLS));
         properties.setProperty("mail.smtp.starttls.enable", Boolean.toString(config.security() == Security.STARTTLS));
         properties.setProperty("mail.smtp.starttls.required", Boolean.toString(config.security() == Security.STARTTLS));
         properties.setProperty("mail.smtp.ssl.checkserveridentity", "true");
         if (config.security() != Security.NONE) {
-            // By default, the library falls back to Java's trust store when the configured one rejects the server.
+            // Disable the library's fallback to Java's default trust store, which could accept a server that the
+            // configured CAs reject.
             properties.setProperty("mail.smtp.socketFactory.fallback", "false");
             properties.put(
                     "mail.smtp.ssl.socketFactory",

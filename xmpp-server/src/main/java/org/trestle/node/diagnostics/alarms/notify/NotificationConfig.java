@@ -130,7 +130,7 @@ public record NotificationConfig(
         }
         try {
             URI parsed = URI.create(url);
-            WebhookUrl.of(parsed); // Validates the URL.
+            WebhookUrl.of(parsed); // The result is unused; the call throws if the URL is invalid.
             return new Webhook(parsed, bundle, secret);
         } catch (IllegalArgumentException failure) {
             throw options.invalid(

@@ -3,7 +3,9 @@ package org.trestle.node.diagnostics.alarms.notify;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
-/** Some recipients received a notification and others did not. A retry must not repeat it for the former. */
+/**
+ * Thrown when a notification reached only some of its recipients. A retry must not send it to those recipients again.
+ */
 final class PartialDeliveryException extends IOException {
     private static final long serialVersionUID = 1L;
 
@@ -14,7 +16,10 @@ final class PartialDeliveryException extends IOException {
         this.remainder = remainder;
     }
 
-    /** Returns a channel to the recipients that were refused temporarily, or null if all refusals are permanent. */
+    /**
+     * Returns a channel that sends only to the recipients that the server refused temporarily, for use in a retry.
+     * Returns null if all refusals are permanent.
+     */
     @Nullable
     NotificationChannel remainder() {
         return remainder;

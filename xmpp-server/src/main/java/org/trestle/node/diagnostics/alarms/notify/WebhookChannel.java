@@ -23,8 +23,10 @@ import org.trestle.node.diagnostics.alarms.notify.NotificationConfig.Webhook;
 
 /**
  * Posts notifications as JSON. Redirects are not followed, because they could send an alarm to a host that the operator
- * did not configure. It uses {@link HttpURLConnection}, which accepts every host name and never asks for an upgrade to
- * HTTP/2; some receivers discard the body of such a request.
+ * did not configure.
+ *
+ * <p>{@link HttpURLConnection} is used because it accepts every host name and never requests an upgrade to HTTP/2. Some
+ * receivers discard the body of an upgrade request.
  */
 record WebhookChannel(Webhook config) implements NotificationChannel {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
@@ -76,7 +78,7 @@ record WebhookChannel(Webhook config) implements NotificationChannel {
         connection.setInstanceFollowRedirects(false);
         connection.setRequestMethod("POST");
         connection.setDoOutput(true);
-        // Streaming mode also keeps the JDK from repeating the POST automatically.
+        // Streaming mode prevents the JDK from retrying the POST automatically.
         connection.setFixedLengthStreamingMode(body.length);
         connection.setRequestProperty("Content-Type", "application/json");
         connection.setRequestProperty("Accept", "*/*");

@@ -8,8 +8,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The parts of a webhook's URL. {@link URI} does not split an authority whose host has an underscore, as the service
- * names of Docker Compose do.
+ * The parts of a webhook's URL. This class parses the authority itself, because {@link URI} cannot extract a host name
+ * that contains an underscore, such as a Docker Compose service name.
  *
  * @param target the URL without credentials
  * @param credentials the decoded {@code user:password}, or null
