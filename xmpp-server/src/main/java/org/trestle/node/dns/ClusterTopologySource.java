@@ -96,8 +96,8 @@ public final class ClusterTopologySource {
     }
 
     /**
-     * Returns an empty list for a name that does not resolve. The check of the record that contains the name reports
-     * that.
+     * Resolves a host name, and returns an empty list if it does not resolve. The failure is reported later, when the
+     * DNS record that contains the name is checked.
      */
     private static List<InetAddress> known(DnsResolver resolver, String host) {
         try {

@@ -132,7 +132,7 @@ public final class DnsCheck {
                 finding.outcome().jsonName());
     }
 
-    /** Decodes a finding and ignores affected purposes that only a later version knows. */
+    /** Decodes a finding from another node. Affected server functions that only a later version knows are ignored. */
     private static Finding finding(List<String> row) {
         Set<String> words = Set.of(row.get(0).split(" "));
         Set<ServerFunction> stops = EnumSet.noneOf(ServerFunction.class);

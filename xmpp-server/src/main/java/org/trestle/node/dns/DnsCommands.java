@@ -187,8 +187,8 @@ public final class DnsCommands implements Capability {
     }
 
     /**
-     * Returns the findings. If all call bridges are connected, a finding that affects only them becomes a warning,
-     * because a call bridge with a fixed node address needs no record.
+     * Returns the DNS findings. A problem that affects only call bridges is downgraded to a warning if all call bridges
+     * are connected, because a call bridge that is configured with a fixed node address needs no DNS record.
      */
     @Override
     public List<Finding> findings() throws ConsoleException {
@@ -368,7 +368,8 @@ public final class DnsCommands implements Capability {
 
     private Confirmation record(Request request, boolean add) throws ConsoleException {
         Record typed = ZoneRecordFormat.of(String.join(" ", request.arguments()));
-        // Record equality ignores the TTL and the spelling of names.
+        // Find the stored records that equal the typed one. The comparison ignores the TTL and the letter case of
+        // names.
         List<String> same = dependencies.changes().current().dns().records().stream()
                 .filter(line -> ZoneRecordFormat.parseStored(line).equals(typed))
                 .toList();

@@ -36,8 +36,8 @@ final class DnsLinter {
     private final List<Finding> found = new ArrayList<>();
 
     /**
-     * The findings that are listed last: unanswered queries, and records whose long TTL would delay a future DNS
-     * change.
+     * Low-priority findings, which are appended after all others: unanswered queries, and records whose long TTL would
+     * delay a future DNS change.
      */
     private final List<Finding> later = new ArrayList<>();
 
@@ -108,9 +108,9 @@ final class DnsLinter {
     }
 
     /**
-     * Reports nodes that no record points to, because clients cannot fail over to them. Each faulty target host
-     * probably stands for one such node and has already been reported, so this reports only if more nodes are missing
-     * than hosts are faulty.
+     * Reports the nodes that no SRV record points to, because clients cannot fail over to them. A faulty SRV target,
+     * which has already been reported, was probably meant to be one of these nodes. To avoid a duplicate, the finding
+     * is added only if there are more unlisted nodes than faulty targets.
      */
     private void unlistedNodes(SrvService wanted, Collection<SRVRecord> records) {
         Set<InetAddress> named = new HashSet<>();
@@ -162,7 +162,7 @@ final class DnsLinter {
         }
     }
 
-    /** Reports, once each, and returns the resolvers that answered no query. */
+    /** Returns the resolvers that answered none of the queries, and adds one finding for each of them. */
     private Set<InetSocketAddress> dead() {
         Map<InetSocketAddress, Boolean> answers = new LinkedHashMap<>();
         Map<InetSocketAddress, String> failures = new HashMap<>();
@@ -333,8 +333,8 @@ final class DnsLinter {
     }
 
     /**
-     * Reports a faulty target host. Several services name the same host, so a warning is reported only the first time.
-     * An outage, for which {@code stops} is not empty, is always reported.
+     * Adds a finding for a faulty SRV target host. Several services can name the same host, so a warning is added only
+     * once per host. An outage ({@code stops} is not empty) is always added.
      */
     private void host(Name target, Set<ServerFunction> stops, String describe, String remedy) {
         faultyHosts.add(target);

@@ -29,7 +29,10 @@ public record MeterReader(MeterRegistry registry) {
         return sum(registry.find(STREAM).tag(EVENT, event));
     }
 
-    /** Returns the totals since the node started. */
+    /**
+     * Returns the activity counters' totals since the node started, labelled with the sampling interval number
+     * {@code slot}.
+     */
     ActivitySample total(long slot) {
         return new ActivitySample(
                 slot,

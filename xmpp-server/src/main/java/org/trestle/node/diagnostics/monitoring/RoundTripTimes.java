@@ -9,8 +9,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tracks the round-trip time to other nodes as the minimum of their latest responses, because slower responses include
- * queueing delays. Thread-safe.
+ * Estimates the round-trip time to each other node as the minimum of its recent response times. The minimum is used
+ * because slower responses include queueing delays. Thread-safe.
  */
 final class RoundTripTimes {
     private static final int WINDOW_SIZE = 10;

@@ -14,7 +14,10 @@ import java.util.zip.InflaterInputStream;
 import org.trestle.node.sessions.TextRows;
 import org.trestle.node.shell.ConsoleException;
 
-/** Encodes rows of strings as one word that an operator can copy between terminals. The encoding has a checksum. */
+/**
+ * Encodes rows of strings as a single string without spaces, which an operator can copy between terminals. The encoding
+ * includes a checksum.
+ */
 final class CopyableTextCodec {
     private static final int MAX_DECODED_BYTES = 128 << 10;
 
@@ -31,7 +34,8 @@ final class CopyableTextCodec {
     }
 
     /**
-     * Decodes a word. White space is ignored, because terminals insert it into long lines.
+     * Decodes a string that an operator has pasted. White space is ignored, because terminals insert it into long
+     * lines.
      *
      * @param what the name of the value in the error message
      */

@@ -31,7 +31,10 @@ public record InsideNetworks(List<IpNetwork> networks) {
         return false;
     }
 
-    /** Returns whether the text is an IP address that is inside. A name is not resolved. */
+    /**
+     * Returns whether the text is an IP address literal in one of the internal networks. A host name is not resolved
+     * and yields false.
+     */
     public boolean contains(String host) {
         InetAddress address = NetUtil.createInetAddressFromIpAddressString(host);
         return address != null && contains(address);

@@ -18,8 +18,8 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 
 /**
- * A blocking TCP connection for a check. It accepts any certificate so that the check can say what is wrong with it, so
- * the caller must verify the certificate before sending a secret.
+ * A blocking TCP connection for a diagnostic check. Its TLS handshake accepts any certificate, so that the check can
+ * report what is wrong with the certificate. The caller must therefore verify the certificate before sending a secret.
  */
 final class InspectedConnection implements Closeable {
     private static final int MAX_RESPONSE_BYTES = 16 << 10;

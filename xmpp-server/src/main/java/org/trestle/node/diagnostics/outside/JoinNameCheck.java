@@ -16,16 +16,16 @@ import org.trestle.node.diagnostics.outside.OutsideCheck.Subject;
 import org.trestle.turn.journal.TerminalEscaper;
 
 /**
- * Checks that a name at which guests open the join page leads to this cluster, directly or through a proxy, and that
- * browsers accept the certificate there. Blocking.
+ * Checks a host name under which guests open the web page for joining calls. The name must lead to this cluster,
+ * directly or through a proxy, and browsers must accept the certificate there. Blocking.
  *
- * @param identities what the cluster's nodes answer at {@link #IDENTITY_PATH}
+ * @param identities the identity tokens that the cluster's nodes return at {@link #IDENTITY_PATH}
  * @param timeout the timeout for each step of a connection
  */
 public record JoinNameCheck(Set<String> identities, CertificateTrust trust, Duration timeout) {
     /**
-     * The path at which a node returns its identity. It is part of the join page's API, so that every proxy that
-     * forwards the join page forwards this path too.
+     * The URL path at which a node returns a token that identifies it. The path lies under the API of the web page for
+     * joining calls, so every proxy that forwards that page also forwards this path.
      */
     public static final String IDENTITY_PATH = "/api/join/identity";
 
@@ -33,13 +33,16 @@ public record JoinNameCheck(Set<String> identities, CertificateTrust trust, Dura
     private static final int MAX_PORT = 65_535;
     private static final Pattern ORIGIN = Pattern.compile("https://([a-z0-9.-]+(:\\d{1,5})?)");
 
-    /** Returns the join name in the guest policy's URL. There is none if the URL is null or has an IPv6 address or a path. */
+    /**
+     * Returns the host and optional port of the URL that is configured for guests, as a list of one element. The list
+     * is empty if the URL is null, or has an IPv6 address or a path.
+     */
     public static List<String> namesOf(@Nullable String url) {
         Matcher origin = ORIGIN.matcher(url == null ? "" : url.toLowerCase(Locale.ROOT));
         return origin.matches() && port(origin.group(1)) <= MAX_PORT ? List.of(origin.group(1)) : List.of();
     }
 
-    /** Returns the host of a join name, which is a host name with an optional port. */
+    /** Returns the host part of a {@code host[:port]} string. */
     public static String host(String joinName) {
         int colon = joinName.indexOf(':');
         return colon < 0 ? joinName : joinName.substring(0, colon);
@@ -61,8 +64,9 @@ public record JoinNameCheck(Set<String> identities, CertificateTrust trust, Dura
     }
 
     /**
-     * Returns the result for one address of the name, followed by that for its certificate if the address leads to this
-     * cluster. An address that does not answer is not verified, because the cause may be on the caller's side.
+     * Tests one IP address of the host name. Returns the result for the address and, if the address leads to this
+     * cluster, a second result for its certificate. An address that does not answer is reported as "not verified"
+     * rather than failed, because the cause may be in the caller's own network.
      */
     public List<OutsideCheck> at(String joinName, InetAddress address) {
         String name = host(joinName);

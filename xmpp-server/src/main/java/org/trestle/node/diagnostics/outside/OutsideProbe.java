@@ -40,7 +40,10 @@ public final class OutsideProbe {
     private static final int DEFAULT_CLIENT_PORT = 5222;
     private static final int DEFAULT_TURN_PORT = 3478;
 
-    /** Limits the connections that DNS answers can cause, for each service or name. */
+    /**
+     * The maximum number of addresses that are probed for each service or name, so that a large DNS answer cannot cause
+     * unlimited connections.
+     */
     private static final int MAX_TARGETS = 16;
 
     private static final String PUBLISH =
@@ -114,7 +117,8 @@ public final class OutsideProbe {
         if (targets.isEmpty()) {
             checks.replaceAll(check -> new OutsideCheck(
                     Subject.DOMAIN, check.host(), 0, check.outcome(), check.description(), check.remedy()));
-            // The ports are tested nevertheless, so that one run reports all problems.
+            // DNS gave no usable address. Test the nodes' ports at the addresses that the cluster supplied, so that one
+            // run reports all problems.
             for (ProbeTicket.NodeEndpoints node : ticket.nodes()) {
                 addresses(node.host()).stream()
                         .filter(address -> !ticket.inside().contains(address))
@@ -180,8 +184,8 @@ public final class OutsideProbe {
             if (!hasRoute(address)) {
                 return List.of(noRoute(Subject.JOIN_NAME, address, JoinNameCheck.port(joinName)));
             }
-            // The probe runs outside the firewall, as guests do, so an address that does not answer is a failure and
-            // not merely unverified.
+            // Turn "not verified" into a failure for an address that does not answer. This probe runs outside the
+            // firewall, so guests cannot reach that address either.
             return check.at(joinName, address).stream()
                     .map(each -> each.subject() == Subject.JOIN_NAME && each.outcome() == CheckOutcome.NOT_VERIFIED
                             ? OutsideCheck.failed(

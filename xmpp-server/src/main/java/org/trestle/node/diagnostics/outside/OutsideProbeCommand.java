@@ -39,8 +39,11 @@ public final class OutsideProbeCommand {
     private static final int EXIT_NOT_VERIFIED = 2;
 
     /**
+     * The outcome of one run of the probe.
+     *
      * @param submitted whether a node has accepted the report
-     * @param note what became of the report; empty if there is no ticket
+     * @param note tells the operator whether the report was submitted; empty if the probe was given only a domain and
+     *     no ticket from the cluster
      * @param command the command that submits the report by hand; null if that is unnecessary or useless
      */
     private record Run(
@@ -80,7 +83,10 @@ public final class OutsideProbeCommand {
         return ConsoleCommand.readOnly(WORDS, USAGE, SUMMARY, FIELDS, OutsideProbeCommand::run);
     }
 
-    /** Returns the definition that a node lists in its help. A node is not outside, so it refuses to run the command. */
+    /**
+     * Returns a definition of this command that only serves a node's help output. Running it on a node fails, because
+     * the probe must run outside the firewall.
+     */
     public static <T> CommandDefinition<T, ?> definition() {
         return CommandDefinition.readOnly(WORDS, USAGE, SUMMARY, FIELDS, (node, request) -> {
             throw new ConsoleException(

@@ -30,7 +30,10 @@ public record OutsideReport(String from, Instant finished, Duration duration, Li
         return CheckOutcome.worst(checks.stream().map(OutsideCheck::outcome));
     }
 
-    /** Returns the report with this address, unless it already has one. */
+    /**
+     * Returns a copy of this report with {@code address} as the reporter's address, or this report if it already has
+     * one.
+     */
     public OutsideReport orFrom(InetAddress address) {
         return from.isEmpty() ? new OutsideReport(NetUtil.toAddressString(address), finished, duration, checks) : this;
     }

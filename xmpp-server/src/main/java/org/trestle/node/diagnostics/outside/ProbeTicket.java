@@ -53,7 +53,10 @@ public record ProbeTicket(
             String range,
             @Nullable ProbeLogin login) {}
 
-    /** Returns the ticket for a probe that knows only what public DNS says about a domain. */
+    /**
+     * Returns the probe instructions for a run that was given only a domain. Such a probe finds its targets in public
+     * DNS and has no credentials.
+     */
     public static ProbeTicket ofDomain(String domain) {
         return new ProbeTicket(
                 "", Instant.MAX, List.of(domain), List.of(), InsideNetworks.PRIVATE, List.of(), List.of());

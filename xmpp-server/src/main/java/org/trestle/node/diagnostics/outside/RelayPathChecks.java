@@ -16,7 +16,10 @@ import org.trestle.turn.probe.RelayReachabilityProbe;
  * browser's relay check.
  */
 public final class RelayPathChecks {
-    /** Twenty random ports reveal a range that is open only in part, and stay well below the quota of one user. */
+    /**
+     * The number of random relay ports that are tested. Twenty are enough to detect a partly blocked port range, and
+     * stay well below the allocation quota per user.
+     */
     private static final int SAMPLED_PORTS = 20;
 
     private static final int LISTED_PORTS = 3;

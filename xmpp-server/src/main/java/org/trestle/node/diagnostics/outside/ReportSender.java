@@ -20,7 +20,10 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.trestle.node.pki.Certificates;
 
-/** Submits the probe's report over HTTPS, to any node that presents a certificate named in the ticket. Blocking. */
+/**
+ * Submits the outside probe's report to a node over HTTPS. The node must present a certificate whose fingerprint is
+ * listed in the {@link ProbeTicket}. Blocking.
+ */
 public final class ReportSender {
     /** The path at which a node accepts the report. */
     public static final String PATH = "/api/probe/report";

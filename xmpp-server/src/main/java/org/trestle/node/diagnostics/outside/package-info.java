@@ -1,6 +1,6 @@
 /**
- * The probe that an operator runs on a machine outside the firewall, and the ticket and the report that it exchanges
- * with the cluster. Nothing in this package needs a running node.
+ * The probe that an operator runs on a machine outside the firewall. The cluster gives it a ticket, which lists the
+ * targets and contains credentials, and it returns a report. Nothing in this package needs a running node.
  */
 @NullMarked
 package org.trestle.node.diagnostics.outside;

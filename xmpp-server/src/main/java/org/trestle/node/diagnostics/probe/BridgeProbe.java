@@ -30,7 +30,8 @@ import org.trestle.turn.journal.RefusalTracker;
 import org.trestle.turn.journal.TerminalEscaper;
 
 /**
- * Performs, from every node, the steps by which a call bridge connects, without displacing the real one. Thread-safe.
+ * Tests from every node the steps by which a call bridge connects. The test does not disconnect the real call bridge.
+ * Thread-safe.
  */
 public final class BridgeProbe {
     private static final String SERVICE = "_xmpp-component._tcp.";
@@ -130,7 +131,10 @@ public final class BridgeProbe {
                         .isEmpty());
     }
 
-    /** Only a connection proves that a call bridge has the right address and secret. */
+    /**
+     * Returns findings that list which call bridges are connected. A disconnected one is reported as not verified,
+     * because only a connection proves that a call bridge has the right address and secret.
+     */
     List<Finding> connections() {
         List<String> connected = new ArrayList<>();
         List<String> absent = new ArrayList<>();
@@ -172,8 +176,9 @@ public final class BridgeProbe {
     }
 
     /**
-     * Shows the fingerprint of the secret, so that operators can compare the nodes. A call bridge that was recently
-     * refused probably has a different secret.
+     * Returns the probe step for the call bridge's secret. It shows the secret's fingerprint, so that operators can
+     * compare the nodes. The step fails if this node recently refused the call bridge, which then probably has a
+     * different secret.
      */
     private ProbeStep secret(String jid, CallBridge bridge) {
         String known = "this node knows the secret " + bridge.fingerprint();
@@ -204,7 +209,7 @@ public final class BridgeProbe {
                 .tables()
                 .barrier()
                 .handle((done, lost) -> lost == null)
-                .toCompletableFuture() // Time out a private copy, because other callers may wait for the same barrier.
+                .toCompletableFuture() // Set the timeout on this derived future and not on the read barrier, which other callers may share.
                 .completeOnTimeout(false, LEADER_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
                 .thenApply(there -> there
                         ? ProbeStep.done("leader", "the round trip to the leader took " + millis(asked) + " ms")

@@ -77,8 +77,8 @@ public final class PortProbe {
     }
 
     /**
-     * Returns this node's ports while they are open, and the ports of the other nodes with the connection error, which
-     * is empty on success.
+     * Probes the other nodes' ports. Returns one row per port with the connection error, which is empty on success.
+     * This node's own ports are listed without being probed, and only while it accepts clients.
      */
     private List<List<String>> probePorts() {
         Map<NodePort, Set<InetSocketAddress>> ports = new LinkedHashMap<>();
@@ -186,10 +186,10 @@ public final class PortProbe {
     }
 
     /**
-     * Builds the finding for unreachable ports. It is an outage only if the node that runs the diagnosis is among the
-     * unreachable ones. Otherwise it is a warning, because clients and call bridges fail over to other nodes.
+     * Builds the finding for unreachable ports. It is an outage only if this node's own port is unreachable. An
+     * unreachable port on another node is a warning, because clients and call bridges can fail over.
      *
-     * @param shared the nodes whose shared port serves this purpose and is reachable
+     * @param shared the nodes whose shared port is reachable and can be used instead
      */
     private Finding finding(ServerFunction purpose, List<NodePort> unreachable, String category, Set<String> shared) {
         List<String> nodes = unreachable.stream().map(NodePort::node).toList();

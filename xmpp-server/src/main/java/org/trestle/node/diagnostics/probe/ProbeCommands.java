@@ -89,7 +89,10 @@ public final class ProbeCommands implements Capability {
                 ProbeCommands::callBridge));
     }
 
-    /** Some call bridges do not verify names, so a missing name is not an outage while a call bridge is connected. */
+    /**
+     * Returns the findings about ports, certificates and call bridge connections. A certificate that lacks a required
+     * name is only a warning while any call bridge is connected, because some call bridges do not verify names.
+     */
     @Override
     public List<Finding> findings() throws ConsoleException {
         CompletionStage<List<ProbeStep>> misnamed = probe.misnamed();
@@ -123,8 +126,8 @@ public final class ProbeCommands implements Capability {
     }
 
     /**
-     * Returns the cause of the failure and its remedy. A name that is missing from a certificate is considered last,
-     * because some call bridges do not verify names.
+     * Returns the probe's conclusion, which after a failure gives the cause and its remedy. A name that is missing from
+     * a certificate is blamed only if no other step failed, because some call bridges do not verify names.
      */
     private static String verdict(ProbeResults results) {
         if (results.succeeded()) {

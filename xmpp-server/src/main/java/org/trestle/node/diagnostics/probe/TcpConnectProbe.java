@@ -15,7 +15,7 @@ import java.util.Set;
  * seconds.
  */
 final class TcpConnectProbe {
-    /** Longer than the time after which TCP retransmits a lost SYN. */
+    /** The connect timeout. It is long enough for TCP to retransmit a lost SYN once. */
     private static final Duration TIMEOUT = Duration.ofMillis(1500);
 
     private final Map<InetSocketAddress, String> failures = new HashMap<>();
@@ -43,7 +43,7 @@ final class TcpConnectProbe {
             }
             return Map.copyOf(probe.failures);
         } catch (IOException noMoreFiles) {
-            return Map.of(); // The doctor reports a lack of file descriptors separately.
+            return Map.of(); // This node has run out of file descriptors, so report no port as unreachable. Another check reports the shortage.
         }
     }
 

@@ -13,8 +13,8 @@ import org.trestle.node.diagnostics.outside.RelayPathChecks;
 import org.trestle.node.turn.ClusterRelays.KnownRelay;
 
 /**
- * Converts the results of the browser's relay check to a report. The browser sends only facts about known relays, and the
- * node words them.
+ * Converts the results of the TURN relay test that runs in a browser into a report. The browser sends only whether each
+ * port of a known relay answered; all message text is generated on the node.
  */
 final class BrowserReportParser {
     private static final Pattern LISTENER = Pattern.compile("(\\S+) (udp|tcp|tls) (\\d{1,5}) (answered|silent)");

@@ -4,8 +4,9 @@ import java.util.List;
 import org.trestle.node.diagnostics.outside.ProbeTicket;
 
 /**
- * What the outside probe tests on the edges. With edges, outside clients do not use the nodes' private relays, and the
- * edges' own checks report on their traffic. The methods must not block.
+ * Supplies the edge proxies' addresses that the outside probe should test. In a cluster with edges, outside clients use
+ * the edges' TURN relays instead of the nodes' relays. Traffic through the edges is evaluated separately, by the edge
+ * diagnostics. The methods must not block.
  */
 public interface EdgeTargets {
     /** A cluster without edges. */

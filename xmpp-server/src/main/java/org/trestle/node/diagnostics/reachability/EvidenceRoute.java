@@ -32,8 +32,8 @@ public final class EvidenceRoute implements JsonRoute {
     }
 
     /**
-     * Returns the route that serves this node's identity. That route belongs to the join page, whereas the routes for
-     * reports do not.
+     * Returns the HTTP route that serves the token that identifies this node. It is separate from this route because it
+     * must be served wherever the web page for joining calls is served, and the report endpoints need not be.
      */
     public HttpRoute identityRoute() {
         return new IdentityRoute(
@@ -60,7 +60,8 @@ public final class EvidenceRoute implements JsonRoute {
         if (!request.method().equals("POST")) {
             return HttpRoute.now(JsonResponses.wrongMethod(request.method(), "POST"));
         }
-        // A visitor without a login must not be able to change what the doctor reports.
+        // Require an administrator's login for a browser report, so that anonymous visitors cannot change the results
+        // of "xmpp doctor".
         return request.path().equals(BROWSER_PATH)
                 ? administrators.authorize(
                         request,

@@ -33,7 +33,10 @@ import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.turn.ClusterRelays.KnownRelay;
 
-/** Holds this node's reports and ticket tokens, and collects the evidence of all nodes. Thread-safe. */
+/**
+ * Stores the reachability reports that this node has received, and the tokens that authorize a probe to submit them. It
+ * also collects the reports and observed traffic of all nodes. Thread-safe.
+ */
 public final class EvidenceStore {
     static final Duration TICKET_LIFETIME = Duration.ofHours(1);
 

@@ -10,7 +10,10 @@ import org.trestle.node.diagnostics.outside.JoinNameCheck;
 import org.trestle.node.web.body.JsonResponses;
 import org.trestle.node.web.body.JsonRoute;
 
-/** Lets the doctor and the outside probe verify that a name leads to this cluster. The identity changes when the node joins one. */
+/**
+ * Serves a token that identifies this node, with which diagnostics verify that a host name leads to this cluster. The
+ * token changes when the node joins a cluster.
+ */
 record IdentityRoute(Supplier<String> identity) implements JsonRoute {
     @Override
     public boolean serves(String path) {

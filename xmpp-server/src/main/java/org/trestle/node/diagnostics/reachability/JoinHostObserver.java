@@ -11,8 +11,9 @@ import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.node.diagnostics.outside.JoinNameCheck;
 
 /**
- * Notices requests for the join page whose Host header is not a published name, which usually means that a proxy has
- * replaced it with an internal one. Other paths are ignored, because scanners send arbitrary names. Thread-safe.
+ * Detects requests for the web page for joining calls whose Host header is not one of the page's public names. This
+ * usually means that a reverse proxy has replaced the header with an internal name. Other paths are ignored, because
+ * scanners send arbitrary names. Thread-safe.
  */
 public final class JoinHostObserver {
     private final EvidenceStore.Dependencies parts;
@@ -48,9 +49,9 @@ public final class JoinHostObserver {
     }
 
     /**
-     * Returns whether the host is a valid name of this node for the request. A direct request may use an IP address or
-     * any name in the node's certificate. A proxied request may use a name in the certificate only if the join page has
-     * no published name.
+     * Returns whether a Host header is an acceptable name for this node. A direct request may use an IP address or any
+     * name in the node's certificate. A proxied request may use a name in the certificate, but only while no public
+     * name is configured for the page for joining calls.
      */
     private boolean isOwnName(String host, boolean isProxied) {
         if (isProxied && !parts.joinNames().get().isEmpty()) {

@@ -10,7 +10,10 @@ import org.trestle.node.console.CheckOutcome;
 import org.trestle.node.diagnostics.outside.OutsideCheck;
 import org.trestle.node.diagnostics.outside.OutsideCheck.Subject;
 
-/** The checks of the newest probe report and the newest browser report that any node holds. */
+/**
+ * The checks in the newest report of the outside probe and in the newest report of the browser's TURN relay test,
+ * across all nodes.
+ */
 record LatestReportChecks(List<Reported> all) {
 
     /** A check and the report that contains it. */

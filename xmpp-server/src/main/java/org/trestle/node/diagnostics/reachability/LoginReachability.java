@@ -15,7 +15,7 @@ import org.trestle.node.console.Finding.Layer;
 import org.trestle.node.console.ServerFunction;
 import org.trestle.node.diagnostics.outside.OutsideCheck.Subject;
 
-/** Decides from the evidence whether users find the nodes and can log in. */
+/** Evaluates observed logins and probe reports to decide whether users can find the nodes and log in. */
 final class LoginReachability {
     private static final Set<ServerFunction> LOGINS = Set.of(ServerFunction.LOGINS);
 
@@ -31,7 +31,8 @@ final class LoginReachability {
         for (LatestReportChecks.Reported each : reported.all()) {
             boolean hasNewerLogin = outsideLogin != null
                     && outsideLogin.age().compareTo(each.report().age()) < 0;
-            // Clients fail over, so one wrong record or closed port is an outage only if no other one works.
+            // Clients fail over, so a wrong DNS record or a closed port is an outage only if no port is known to work
+            // and no user has logged in from outside since the probe.
             boolean isOutage = !isAnyPortOpen && !hasNewerLogin;
             switch (each.check().subject()) {
                 case CLIENT_PORT -> found.add(finding(each, Layer.NETWORK, isOutage, true));

@@ -20,7 +20,10 @@ import org.trestle.node.diagnostics.outside.OutsideCheck.Subject;
 import org.trestle.node.turn.ClusterRelays.KnownRelay;
 import org.trestle.node.turn.RelayAnnouncement;
 
-/** Decides from the evidence whether outside clients and peers reach the relays. */
+/**
+ * Evaluates observed traffic and probe reports to decide whether clients and peers outside the firewall can reach the
+ * TURN relays.
+ */
 final class MediaReachability {
     static final String HOW_TO_VERIFY =
             "run \"probe ticket\", and then the command that it prints on a machine outside "
@@ -32,7 +35,7 @@ final class MediaReachability {
 
     private static final Set<ServerFunction> MEDIA = Set.of(ServerFunction.MEDIA);
 
-    /** Allows for the time that a report takes to reach a node. */
+    /** The assumed maximum time between the end of a probe run and the arrival of its report at a node. */
     private static final Duration REPORT_DELAY = Duration.ofSeconds(1);
 
     private final List<NodeEvidence> nodes;
@@ -93,8 +96,8 @@ final class MediaReachability {
     }
 
     /**
-     * Adds the finding for relays that advertise a private address. Such an address is correct for a site without
-     * outside users, so it counts as a failure only if there is evidence of such users.
+     * Adds the finding for TURN relays that advertise a private address. Such an address is correct for a site that has
+     * only internal users, so it counts as a failure only if outside clients have been observed.
      */
     private void privateAddresses(List<KnownRelay> hidden, boolean hasOtherRelays) {
         String description = hidden.stream()
@@ -134,7 +137,8 @@ final class MediaReachability {
             untested.computeIfAbsent(String.join(" or ", missing), first -> new ArrayList<>())
                     .add(known.name());
         }
-        // TCP and TLS are only fallbacks, so missing evidence for them leaves nothing in doubt.
+        // Report the TCP and TLS ports only if there is evidence about them. They are fallbacks for UDP, so an untested
+        // one is not listed as unverified.
         IntStream.of(relay.port(), relay.tlsPort(), relay.sharedPort())
                 .filter(port -> port != 0)
                 .forEach(port ->
@@ -160,9 +164,8 @@ final class MediaReachability {
         if (tested != null && tested.check().outcome() == CheckOutcome.FAILED) {
             boolean hasNewerTraffic =
                     traffic != null && traffic.age().compareTo(tested.report().age()) < 0;
-            // Traffic that is newer than a failed check normally supersedes it. For the relay range the failure remains
-            // as a warning, because a stateful firewall passes replies even at a port that is closed to all other
-            // packets.
+            // Report the failed check unless traffic has arrived since. For the relay port range, keep it as a warning
+            // even then: a stateful firewall passes replies through a port that is closed to all other packets.
             if (!hasNewerTraffic || subject == Subject.RELAY_RANGE) {
                 found.add(failure(tested, owners, hasNewerTraffic ? Set.of() : functions));
                 if (!hasNewerTraffic) {
@@ -186,15 +189,18 @@ final class MediaReachability {
     }
 
     /**
-     * Returns whether traffic that arrived while the relay advertised {@code then} still counts now that it advertises
-     * {@code now}. Traffic to an earlier public address proves nothing. An address of the other IP version counts,
-     * because a relay advertises one address for each version.
+     * Returns whether earlier traffic still counts as evidence, given the relay's advertised address at that time
+     * ({@code then}) and its present one ({@code now}). It counts if the address is unchanged. It also counts if the
+     * two are of different IP versions, because a relay advertises one address for each version.
      */
     private static boolean isCurrentAddress(String then, String now) {
         return then.equals(now) || then.contains(":") != now.contains(":");
     }
 
-    /** Distinguishes a request that never arrived from a response that was lost. */
+    /**
+     * Builds the finding for a failed port check. For TURN over UDP, it uses the node's traffic records to tell whether
+     * the probe's requests never arrived or the responses were lost.
+     */
     private static Finding failure(
             LatestReportChecks.Reported tested, List<NodeEvidence> owners, Set<ServerFunction> functions) {
         OutsideCheck check = tested.check();

@@ -21,14 +21,15 @@ import org.trestle.turn.relay.Transport;
 import org.trestle.xmpp.stream.LoginListener;
 
 /**
- * Records the latest traffic from outside addresses, with one entry for each kind and listening port, so senders cannot
- * make it grow. It is called for connections, logins and allocations, but not for individual packets. Thread-safe and
- * free of locks.
+ * Records the latest traffic from addresses outside the firewall. There is only one entry for each kind of traffic and
+ * listening port, so memory use is bounded. Connections, logins and allocations are recorded, but individual packets
+ * are not. Thread-safe and lock-free.
  */
 public final class OutsideTraffic implements RelayEventListener {
     /**
-     * The size of the hash table of UDP requests that were challenged and have not led to an allocation. On a
-     * collision, the newer request replaces the older one, which only makes a diagnosis less specific.
+     * The size of the hash table of TURN requests over UDP that received an authentication challenge but did not lead
+     * to an allocation. On a collision, the newer request replaces the older one, which only makes a diagnosis less
+     * specific.
      */
     private static final int REQUEST_SLOTS = 64;
 
@@ -108,8 +109,8 @@ public final class OutsideTraffic implements RelayEventListener {
     }
 
     /**
-     * Records that a client requested the join page under a published name. This clears the
-     * {@link TrafficObservation.Kind#JOIN_HOST} entry if the same client caused it.
+     * Records that a client requested the page for joining calls with a correct Host header. If the same client sent
+     * the last wrong Host header, that {@link TrafficObservation.Kind#JOIN_HOST} entry is removed.
      */
     void publishedHost(InetAddress client) {
         latest.computeIfPresent(

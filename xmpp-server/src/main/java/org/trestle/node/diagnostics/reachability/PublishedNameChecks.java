@@ -85,7 +85,8 @@ public final class PublishedNameChecks implements Capability {
         try {
             addresses = Stream.of(resolver.addresses(host)).limit(MAX_ADDRESSES).toList();
         } catch (UnknownHostException unknown) {
-            // With split DNS, the name may exist only in the public zone.
+            // Report only a warning: with split DNS, the name may exist in the public zone although this node cannot
+            // resolve it.
             OutsideCheck check = JoinNameCheck.unresolved(joinName);
             return List.of(new Finding(
                     Layer.NAMES,
@@ -102,7 +103,8 @@ public final class PublishedNameChecks implements Capability {
         List<Finding> found = new ArrayList<>();
         for (InetAddress address : addresses) {
             if (isPublicAddressOfNode(address)) {
-                // Many routers do not let a node connect to its own public address, so only the names are compared.
+                // Accept a node's public address without connecting to it, because many routers do not support NAT
+                // hairpinning.
                 found.add(Finding.verified(
                         Layer.NAMES,
                         Set.of(),

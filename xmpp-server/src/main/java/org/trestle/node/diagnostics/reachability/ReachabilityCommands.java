@@ -190,9 +190,10 @@ public final class ReachabilityCommands implements Capability {
     }
 
     /**
-     * Returns the domain that needs public DNS records, which is normally the primary one. The other domains may be
-     * internal, such as those of Jitsi Meet. With edges, even the primary domain may be internal, so the result is the
-     * first domain that equals a published name or is a parent of one, and is empty if there is none.
+     * Returns the XMPP domain that needs public DNS records, as a list of at most one element. Other domains may be
+     * internal, such as those of Jitsi Meet. Without edge proxies, the result is the primary domain. With edge proxies,
+     * even the primary domain may be internal, so the result is the first domain that equals or contains a host name
+     * that the edges publish.
      */
     private List<String> publicDomains(List<String> domains) {
         if (!dependencies.edges().exist()) {

@@ -23,7 +23,7 @@ record ReceivedReport(Reporter reporter, OutsideReport report, Duration age) {
         }
     }
 
-    /** Returns who made the report, where and when. */
+    /** Describes the report's source for a message: the kind of reporter, its address, and the report's age. */
     String origin() {
         return reporter.description + (report.from().isEmpty() ? "" : " at " + report.from()) + ", "
                 + DurationText.format(age) + " ago";

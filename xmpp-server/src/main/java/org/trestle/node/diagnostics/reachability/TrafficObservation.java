@@ -20,14 +20,20 @@ record TrafficObservation(Kind kind, int port, String source, String detail, Dur
         CONNECTION,
         OUTSIDE_LOGIN,
         INSIDE_LOGIN,
-        /** An allocation from outside over UDP. It takes two round trips, so its source cannot be forged. */
+        /**
+         * A TURN allocation over UDP from outside the firewall. An allocation takes two round trips, so its source
+         * address cannot be forged.
+         */
         TURN_UDP,
         TURN_TCP,
         /** A packet from an outside peer at a relay port. */
         RELAY_RANGE,
-        /** A UDP request that was challenged, but not followed by an allocation. Its source may be forged. */
+        /**
+         * A TURN request over UDP that received an authentication challenge, but was not followed by an allocation. Its
+         * source address may be forged.
+         */
         UNFINISHED_REQUEST,
-        /** A request for the join page whose Host header is not a published name. */
+        /** A request for the web page for joining calls whose Host header is not one of the page's public names. */
         JOIN_HOST
     }
 
@@ -48,7 +54,7 @@ record TrafficObservation(Kind kind, int port, String source, String detail, Dur
                         Duration.ofMillis(Long.parseLong(row.get(4)))));
     }
 
-    /** Returns the source and the age, as the end of a sentence. */
+    /** Returns a phrase for messages, such as "from 192.0.2.1, 45 s ago". */
     String origin() {
         return "from " + source + ", " + DurationText.format(age) + " ago";
     }

@@ -108,7 +108,10 @@ public final class SupportCommands implements Capability {
                         rpcRequest -> CompletableFuture.supplyAsync(this::collectLocalFiles, dependencies.executor()));
     }
 
-    /** Collects this node's files. They are redacted here as well, so that no secret leaves the node. */
+    /**
+     * Collects this node's files for the support bundle. Secrets are redacted before the files are sent to the
+     * requesting node, so that no secret leaves this node.
+     */
     private List<List<String>> collectLocalFiles() {
         SecretRedactor redaction = new SecretRedactor(dependencies.secrets().get());
         Map<String, String> texts = new LinkedHashMap<>(dependencies.facts().collect());
@@ -173,7 +176,7 @@ public final class SupportCommands implements Capability {
                         && command.usage().arguments().stream().noneMatch(Usage.Parameter::required))
                 .map(ConsoleCommand::words)
                 .filter(words -> !Set.copyOf(PER_NODE_COMMANDS).contains(words))
-                .filter(words -> !words.startsWith("syslog ")) // Each node's log is already included.
+                .filter(words -> !words.startsWith("syslog ")) // Skip the syslog commands; the bundle already includes each node's log.
                 .filter(words -> !words.equals("probe turn")) // This is an alias of "turn probe".
                 .toList());
         dependencies.callBridges().list().stream()
