@@ -51,7 +51,7 @@ record DnsSurvey(Map<SrvService, List<List<DnsReply>>> services, Map<Name, List<
         services.values()
                 .forEach(servers ->
                         servers.forEach(tries -> records(tries).forEach(record -> targets.add(record.getTarget()))));
-        targets.remove(Name.root); // The SRV target "." means that the service is not available.
+        targets.remove(Name.root); // Do not resolve the SRV target ".", which means that the service is not available.
         services.keySet().forEach(wanted -> targets.add(DnsReply.name(wanted.domain())));
         Map<Name, CompletionStage<List<DnsReply>>> pendingReplies = new LinkedHashMap<>();
         for (Name target : targets) {

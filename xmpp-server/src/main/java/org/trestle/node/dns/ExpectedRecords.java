@@ -18,7 +18,10 @@ import org.trestle.node.console.ServerFunction;
  * must meet.
  */
 final class ExpectedRecords {
-    /** The TTL of five minutes. A node that moves is found again soon, and resolvers are not queried for each call. */
+    /**
+     * The TTL for the suggested records. Five minutes is short enough for clients to find a node soon after it moves,
+     * and long enough to avoid a DNS query for each call.
+     */
     static final int TTL_SECONDS = 300;
 
     private static final List<String> SERVER_SERVICES = List.of("_xmpp-server._tcp.", "_xmpps-server._tcp.");
@@ -80,12 +83,13 @@ final class ExpectedRecords {
     /**
      * An SRV service that clients look up.
      *
-     * @param purpose the function that depends on the service; null for federation, without which logins and calls still work
+     * @param purpose the server function, such as logins, that depends on the service; null for the federation service,
+     *     because logins and calls work without it
      * @param ports the ports that its records may name
      * @param isNeeded whether the service is required because clients have no other way to find the nodes
      */
     record SrvService(String owner, @Nullable ServerFunction purpose, Set<Integer> ports, boolean isNeeded) {
-        /** Returns the functions that fail without this service. */
+        /** Returns the server functions, such as logins, that fail without this SRV service. */
         Set<ServerFunction> functions() {
             return purpose == null ? Set.of() : Set.of(purpose);
         }
@@ -129,8 +133,9 @@ final class ExpectedRecords {
     }
 
     /**
-     * Returns the records of the public zone for nodes behind a 1:1 NAT. The names are those of the internal zone, but
-     * they lead to the address that each node's relay advertises. Call bridges are inside, so they need no record.
+     * Returns the records for the public DNS zone of nodes behind a 1:1 NAT. They have the same names as in the
+     * internal zone, but point to each node's public address, which is the address that its TURN relay advertises. The
+     * record for call bridges is omitted, because they are on the internal network.
      */
     static List<ZoneRecord> publicLines(ClusterTopology topology) {
         List<Node> translated = new ArrayList<>();
@@ -182,7 +187,8 @@ final class ExpectedRecords {
     }
 
     /**
-     * Returns the SRV target for a host. A target must be a name, so a host that has only an address is assigned one.
+     * Returns the SRV target for a host. An SRV target must be a name, so for a host that has only an IP address, a
+     * name is generated from the node's name.
      */
     private String target(Node node, String host, String prefix, String domain) {
         if (NetUtil.createByteArrayFromIpAddressString(host) == null) {

@@ -36,14 +36,18 @@ public final class ServerLookup {
         this.executor = executor;
     }
 
-    /** Returns the targets as {@link FederationNetwork#targets} describes them. */
+    /**
+     * Returns the hosts and ports of a remote domain's servers, in the order in which to try them. See
+     * {@link FederationNetwork#targets}.
+     */
     public CompletionStage<List<Target>> targets(String domain) {
         String host = HostNames.ascii(domain);
         List<Target> fallback = List.of(new Target(host, DEFAULT_PORT, false));
         if (NetUtil.createInetAddressFromIpAddressString(host) != null) {
             return CompletableFuture.completedFuture(fallback);
         }
-        // Some name servers fail on SRV queries, so a failure also leads to the fallback (RFC 6120 3.2.1, step 9).
+        // Treat a failed SRV query like an empty answer, so that the domain itself is tried (RFC 6120 3.2.1, step 9).
+        // Some name servers fail on SRV queries.
         return records("_xmpps-server._tcp." + host, Type.SRV)
                 .exceptionally(failed -> List.of())
                 .thenCombine(

@@ -21,7 +21,7 @@ final class SrvOrder {
                 .add(record));
         List<SRVRecord> order = new ArrayList<>();
         for (List<SRVRecord> equal : byPriority.values()) {
-            equal.sort(Comparator.comparing(SRVRecord::getWeight)); // Records with weight 0 come first.
+            equal.sort(Comparator.comparing(SRVRecord::getWeight)); // The weighted selection in RFC 2782 requires records with weight 0 to come first.
             while (!equal.isEmpty()) {
                 int chosen = random.nextInt(
                         equal.stream().mapToInt(SRVRecord::getWeight).sum() + 1);

@@ -48,7 +48,7 @@ final class ZoneRecordFormat {
                 new ByteArrayInputStream((text + "\n").getBytes(StandardCharsets.UTF_8)),
                 Name.root,
                 DEFAULT_TTL_SECONDS)) {
-            lines.disableIncludes(); // A record must not be able to include a file from this host.
+            lines.disableIncludes(); // Disable $INCLUDE, so that an operator's input cannot read a file on this host.
             return lines.nextRecord();
         }
     }

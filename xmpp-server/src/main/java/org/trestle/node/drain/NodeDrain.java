@@ -36,10 +36,16 @@ public final class NodeDrain {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
     private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
-    /** A restarted node removes its entry from the replicated table of draining nodes within this time. */
+    /**
+     * The time that a restarted node is allowed for removing its stale entry from the replicated table of draining
+     * nodes.
+     */
     private static final Duration MARK_CLEAR_TIME = Duration.ofSeconds(3);
 
-    /** How long {@code --wait} waits for other nodes to rejoin before it refuses to drain. */
+    /**
+     * How long {@code node drain --wait} waits for other nodes to rejoin the cluster. If too few nodes are up after
+     * this time, the drain is refused.
+     */
     private static final Duration REJOIN_TIMEOUT = Duration.ofSeconds(15);
 
     private final Dependencies dependencies;
@@ -66,8 +72,8 @@ public final class NodeDrain {
     }
 
     /**
-     * Keeps this node's entry in the replicated table of draining nodes up to date, and removes an entry from before a
-     * restart.
+     * Updates this node's entry in the replicated table of draining nodes whenever the node starts serving. This also
+     * removes a stale entry from before a restart.
      */
     void watchServingState() {
         serving = dependencies.cluster().onServing(serves -> {
@@ -104,7 +110,8 @@ public final class NodeDrain {
         Cluster cluster = dependencies.cluster();
         ClusterStatus status = cluster.status();
         if (!on && !force && status.voters() > 1 && reasonToRefuse(status) != null) {
-            // In a rolling restart, the previous node may be running without having rejoined yet.
+            // Wait briefly before refusing the drain. In a rolling restart, the previous node may already be running
+            // but not have rejoined yet.
             Duration timeout = wait.compareTo(REJOIN_TIMEOUT) < 0 ? wait : REJOIN_TIMEOUT;
             if (!drainingPeers(status).isEmpty() && timeout.compareTo(MARK_CLEAR_TIME) < 0) {
                 timeout = MARK_CLEAR_TIME;
@@ -147,7 +154,10 @@ public final class NodeDrain {
                 .toList();
     }
 
-    /** Returns why the cluster cannot spare this node, or null if it can. */
+    /**
+     * Returns the reason why draining this node would interrupt the service, such as a loss of quorum, or null if it is
+     * safe.
+     */
     private @Nullable String reasonToRefuse(ClusterStatus status) {
         long voters = status.voters();
         if (voters == 1) {

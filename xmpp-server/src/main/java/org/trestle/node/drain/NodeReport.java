@@ -11,8 +11,8 @@ import org.trestle.xmpp.server.DrainProgress;
 /**
  * The load and the drain status of a node.
  *
- * @param accepts describes what the node accepts while it is not draining
- * @param age how long the cluster has known of the drain, or null if it does not
+ * @param accepts describes which connections the node accepts while it is not draining
+ * @param age the time since the drain was recorded in the cluster, or null if no drain is recorded
  * @param calls the age of each TURN allocation, oldest first
  */
 record NodeReport(

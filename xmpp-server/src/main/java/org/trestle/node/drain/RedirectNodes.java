@@ -9,8 +9,9 @@ import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.xmpp.server.RedirectTargets;
 
 /**
- * Selects the addresses of other nodes that a peer may be redirected to. A client is sent only to public names, because behind NAT
- * or in Kubernetes its source address does not show whether it can reach a node's own address.
+ * Selects the addresses of other nodes to which a client or component may be redirected. Clients are redirected only to
+ * the nodes' public names. Behind NAT or in Kubernetes, a client's source address does not show whether it could reach
+ * a node's internal address.
  *
  * @param nodes the other nodes that accept connections
  * @param sharedPort this node's shared port; 0 if it has none
@@ -30,7 +31,10 @@ record RedirectNodes(List<Target> nodes, int sharedPort) implements RedirectTarg
         return !nodes.isEmpty();
     }
 
-    /** Prefers shared ports for a client of the shared port, because its firewall may allow no other port. */
+    /**
+     * Returns the redirect addresses for a client. If the client connected to the port shared with HTTPS, the other
+     * nodes' shared ports are preferred, because its firewall may allow no other port.
+     */
     @Override
     public List<String> forClient(ConnectionPeer client) {
         boolean shared = sharedPort != 0 && client.server().getPort() == sharedPort;

@@ -18,16 +18,16 @@ import org.trestle.turn.credentials.Revocation;
 import org.trestle.turn.credentials.SharedKey;
 
 /**
- * Derives the TURN keys of one edge from the cluster's keys. A stolen edge can therefore create credentials only for its own
- * relay, and it sees pseudonyms instead of JIDs. The derived keys keep their epochs, so rotation, retirement and revocation work
- * as on the nodes' relays.
+ * Derives the TURN keys of one edge proxy from the cluster's keys. An attacker who compromises an edge can therefore
+ * create credentials only for that edge's relay, and sees pseudonyms instead of JIDs. Each derived key keeps the epoch
+ * (generation number) of its source key, so rotation, retirement and revocation work as on the nodes' relays.
  */
 public final class EdgeCredentials {
     private static final int PSEUDONYM_BYTES = 12;
 
     private EdgeCredentials() {}
 
-    /** Returns what the edge needs to verify credentials. */
+    /** Returns the derived TURN keys and the revocations that the edge proxy needs to verify credentials. */
     public static CredentialSnapshot forEdge(EdgeRecord edge, CredentialSnapshot cluster) {
         Map<String, Revocation> revoked = new HashMap<>();
         cluster.revoked().forEach((user, revocation) -> revoked.put(pseudonym(edge, user), revocation));
@@ -61,7 +61,10 @@ public final class EdgeCredentials {
         return new SharedKey(key.epoch(), Base64.getEncoder().encodeToString(derived), key.created(), key.retired());
     }
 
-    /** The edge does not have the key of this HMAC, so it cannot test guessed JIDs. */
+    /**
+     * Returns the pseudonym that replaces a user's JID in TURN credentials for an edge proxy. It is an HMAC under a key
+     * that the edge does not have, so the edge cannot test guessed JIDs.
+     */
     private static String pseudonym(EdgeRecord edge, String user) {
         byte[] digest = hmac(edge.clusterIdentity().key().getEncoded(), "trestle edge user " + user);
         return Base64.getUrlEncoder().encodeToString(Arrays.copyOf(digest, PSEUDONYM_BYTES));

@@ -9,11 +9,11 @@ import org.trestle.cluster.api.Row;
 import org.trestle.edge.protocol.TunnelIdentity;
 
 /**
- * An enrolled edge, as the replicated state stores it.
+ * An enrolled edge proxy, as the replicated state stores it.
  *
- * @param address the edge's tunnel port, which every node dials
+ * @param address the edge's tunnel port, to which every node connects
  * @param fingerprint the SHA-256 of the edge's certificate
- * @param clusterIdentity the key with which the nodes authenticate. It was generated for this edge and grants nothing else.
+ * @param clusterIdentity the key with which the nodes authenticate to this edge; it is used for nothing else
  * @param draining whether the edge refuses new clients and allocations
  */
 public record EdgeRecord(
@@ -31,12 +31,15 @@ public record EdgeRecord(
         return new EdgeRecord(name, address, fingerprint, clusterIdentity, value);
     }
 
-    /** Returns whether both records result from the same {@code edge add}. */
+    /**
+     * Returns whether both records describe the same enrollment, that is, were created by the same run of {@code edge
+     * add}.
+     */
     public boolean isSameEnrollment(EdgeRecord other) {
         return withDraining(other.draining).equals(other);
     }
 
-    /** Returns the edge's inner address. */
+    /** Returns the edge proxy's IP address on the side that faces the internal network. */
     public String host() {
         return NetUtil.toAddressString(address.getAddress());
     }

@@ -17,9 +17,12 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.UnreadableException;
 import org.trestle.node.shell.ConsoleException;
 
-/** Stores the enrolled edges and the published names in the replicated state. Stages fail with {@link ConsoleException}. Thread-safe. */
+/**
+ * Stores the enrolled edge proxies, and the public host names that they serve, in the replicated state. Stages fail
+ * with {@link ConsoleException}. Thread-safe.
+ */
 public final class EdgeStore {
-    /** The maximum number of edges. The relay of each is offered to every client. */
+    /** The maximum number of edge proxies. It is small because every edge's TURN relay is offered to every client. */
     public static final int MAX_EDGES = 16;
 
     public static final int MAX_NAMES = 100;
@@ -51,7 +54,7 @@ public final class EdgeStore {
                 .orElse(null);
     }
 
-    /** Returns the published names in order. */
+    /** Returns the public host names and addresses that the edge proxies serve, sorted by name. */
     public List<PublishedName> published() {
         return content().names();
     }

@@ -15,17 +15,19 @@ import org.trestle.node.pki.PkiException;
 import org.trestle.node.settings.HostedDomain;
 
 /**
- * A host name or IP address under which outside clients reach the join page through the edges.
+ * A host name or IP address under which outside clients reach the web page for joining calls through the edge proxies.
  *
  * @param name the name in lower-case ASCII, or the address
- * @param identity the key and certificate, which stay on the nodes
- * @param generated whether the certificate is a self-signed one that applies only while the node's certificate lacks the name
- * @param complete whether the operator's files contained the root of the chain, which is not stored
+ * @param identity the key and certificate for the name; they are never sent to an edge
+ * @param generated whether the certificate is a self-signed fallback, which is used only if the node's certificate does
+ *     not cover the name
+ * @param complete whether the operator's files included the root certificate of the chain; the root itself is not
+ *     stored
  */
 public record PublishedName(String name, HostedDomain.Identity identity, boolean generated, boolean complete) {
     private static final ByteFormat FORMAT = new ByteFormat(1);
 
-    /** Returns a name with the operator's certificate. */
+    /** Creates a published name that uses the certificate that the operator supplied. */
     public static PublishedName of(String name, ServerIdentity given) {
         return new PublishedName(
                 name,
@@ -34,7 +36,7 @@ public record PublishedName(String name, HostedDomain.Identity identity, boolean
                 !given.open());
     }
 
-    /** Returns a name for which the operator has no certificate. */
+    /** Creates a published name with a new self-signed certificate, for use when the operator supplied none. */
     public static PublishedName withGeneratedCertificate(String name, Instant now, SecureRandom random) {
         Certificates.KeyAndCertificate made =
                 Certificates.selfSigned(CertificateSubject.of(List.of(name)), now, random);

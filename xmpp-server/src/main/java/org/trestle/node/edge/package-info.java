@@ -1,6 +1,6 @@
 /**
- * The node's side of the edges: the enrolled edges and published names, the entry for tunnelled clients, and the edges' relays
- * as TURN servers.
+ * The node's support for edge proxies in a DMZ. It stores the enrolled edges and their public host names, accepts the
+ * client connections that they tunnel, and offers their relays as TURN servers.
  */
 @NullMarked
 package org.trestle.node.edge;

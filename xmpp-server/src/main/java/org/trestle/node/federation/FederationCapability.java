@@ -111,7 +111,8 @@ public final class FederationCapability implements Capability {
                                                         + " with \"xmpp certs <key> <crt> <bundle>\"; add a private CA with \"xmpp federation ca add <name> <file>\"")));
             }
         }
-        // In open mode, users cause failures by mistyping addresses, so only domains with a rule are reported.
+        // Report failed links only for domains that the operator has listed in a rule. When federation is open to all
+        // domains, other failures are often just mistyped addresses.
         report.links().stream()
                 .filter(link -> !link.problem().isEmpty()
                         && policy.rules().containsKey(policy.rule(link.remote()).domain()))

@@ -184,7 +184,10 @@ final class FederationCommands {
         return store.read();
     }
 
-    /** Commits a setting. Members of earlier releases know neither the table nor the frames of federation. */
+    /**
+     * Commits a federation setting. It fails while any member runs an earlier release, because such a member supports
+     * neither the settings table nor the inter-node messages of federation.
+     */
     private void commit(Supplier<CompletionStage<Tables.Outcome>> change) throws ConsoleException {
         if (featureLevel.getAsInt() < Cluster.RESOURCE_LIMITS) {
             throw new ConsoleException(

@@ -142,7 +142,7 @@ final class FederationSurvey {
                         case REFUSAL -> report.refusals().add(new Refusal(node, row.get(1), row.get(2)));
                         case PORT -> report.portFailures().add(node + " " + row.get(1));
                         default -> {
-                            // A later release may report more.
+                            // Ignore unknown row types, which a later release may send.
                         }
                     }
                 }));

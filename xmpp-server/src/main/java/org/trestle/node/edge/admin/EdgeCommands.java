@@ -130,8 +130,8 @@ public final class EdgeCommands {
         }
         String option = request.option(PUBLISH);
         String published = option == null ? null : publicName(option);
-        // Confirm the quorum first. Otherwise enrollment could make the edge trust a key that the cluster then fails to
-        // store.
+        // Confirm that the cluster has a quorum before contacting the edge. Enrollment makes the edge trust a new key,
+        // which would be lost if the cluster then failed to store it.
         Await.done(parts.cluster().tables().barrier(), Await.CHANGE_TIMEOUT);
         EdgeRecord edge = new EdgeRecord(
                 name, address, token.fingerprint(), TunnelIdentity.create("trestle-cluster", parts.random()), false);
@@ -150,7 +150,10 @@ public final class EdgeCommands {
         return new Confirmation(lines);
     }
 
-    /** A host name is resolved once, so that the tunnel does not depend on DNS. */
+    /**
+     * Parses the address of an edge proxy's tunnel port. A host name is resolved here and only the IP address is
+     * stored, so that the tunnel does not depend on DNS.
+     */
     private InetSocketAddress address(String text) throws ConsoleException {
         try {
             NodeAddress given = NodeAddress.parse(text, EdgeRecord.DEFAULT_TUNNEL_PORT);
@@ -315,7 +318,10 @@ public final class EdgeCommands {
         return Confirmation.of(name + " is no longer published");
     }
 
-    /** Waits until the connected edges have applied a change, and names the others. */
+    /**
+     * Waits until the connected edge proxies have applied the latest change, and prints a warning for each edge that
+     * has not confirmed it.
+     */
     private void warnAboutSilentEdges(Request request) throws ConsoleException {
         for (EdgeOverview edge : parts.control().survey().edges()) {
             if (edge.report() == null) {
@@ -354,7 +360,7 @@ public final class EdgeCommands {
     private Confirmation remove(Request request) throws ConsoleException {
         String name = existing(request).name();
         Await.appliedEverywhere(parts.cluster(), parts.store().remove(name));
-        parts.control().survey(); // returns when this node has closed its link
+        parts.control().survey(); // The result is unused; the call waits until this node has closed its link to the removed edge.
         return Confirmation.of("the edge " + name
                 + " is removed; the nodes close its connections and issue no more credentials for its relay");
     }

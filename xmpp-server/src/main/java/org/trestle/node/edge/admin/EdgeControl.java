@@ -9,10 +9,16 @@ import org.trestle.turn.probe.AllocationProbe;
 
 /** The operations of the edge commands that use the network. All methods block. */
 public interface EdgeControl {
-    /** Presents a token to an edge, which then pins the key in the record. */
+    /**
+     * Enrolls an edge proxy by sending it the secret from its enrollment token. From then on, the edge trusts only the
+     * cluster key in {@code edge}.
+     */
     EdgeProfile enroll(EdgeRecord edge, String secret) throws ConsoleException;
 
-    /** Allocates a relay over UDP on the inner address of a connected edge, as a call bridge does. */
+    /**
+     * Tests the TURN relay of a connected edge proxy by creating an allocation over UDP at its internal address, as a
+     * call bridge does.
+     */
     AllocationProbe.Result probeRelay(LinkState link);
 
     /** Returns the latest lines of an edge's log. Fails if this node's link to it is down. */
@@ -21,6 +27,9 @@ public interface EdgeControl {
     /** Waits until this node's link to an edge is up. */
     void awaitTunnel(String name) throws ConsoleException;
 
-    /** Applies the replicated state to this node's links, and collects the state of the links from all nodes and the reports from the edges. */
+    /**
+     * Returns the state of all edge proxies: the state of every node's link to each edge, and each edge's own status
+     * report. This node's links are first updated to match the replicated state.
+     */
     EdgeSurvey survey() throws ConsoleException;
 }

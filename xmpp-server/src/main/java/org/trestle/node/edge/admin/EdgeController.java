@@ -31,7 +31,10 @@ import org.trestle.turn.probe.AllocationProbe;
 import org.trestle.turn.probe.ProbeLogin;
 import org.trestle.turn.probe.ProbeTarget;
 
-/** Performs the edge commands with the links of this node, and answers the same survey for other nodes. Thread-safe. */
+/**
+ * Performs the network operations of the {@code edge} commands over this node's links to the edge proxies. It also
+ * answers other nodes' queries for the state of those links. Thread-safe.
+ */
 public final class EdgeController implements EdgeControl {
     private static final String SUBJECT = "edge-links";
     private static final Duration REPORT_TIMEOUT = Duration.ofSeconds(2);

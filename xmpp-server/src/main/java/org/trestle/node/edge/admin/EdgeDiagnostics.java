@@ -41,14 +41,14 @@ public final class EdgeDiagnostics implements AutoCloseable {
             "set trestle.edge.public-address on the edge to the address that the NAT maps to it, and restart the edge";
 
     /**
-     * The maximum age of an event that is reported. A misconfiguration causes a new event with every client, so if the
-     * latest event is older than this, its cause has been fixed.
+     * The maximum age of an event at an edge proxy, such as a refused client, that diagnostics still report. A
+     * misconfiguration causes a new event with every client, so an older event is assumed to have been fixed.
      */
     private static final Duration RECENT = Duration.ofMinutes(10);
 
     /**
-     * The timeout for collecting the findings. It is shorter than the doctor's own timeout, so that a slow probe does
-     * not hide the other findings.
+     * The timeout for collecting the findings about the edge proxies. It is shorter than the timeout of {@code xmpp
+     * doctor}, so that one slow probe does not cause all of these findings to be dropped.
      */
     private static final Duration TIMEOUT = Duration.ofMillis(4300);
 
@@ -152,7 +152,7 @@ public final class EdgeDiagnostics implements AutoCloseable {
         try {
             return List.of(parts.resolver().addresses(name));
         } catch (UnknownHostException unknown) {
-            return List.of(); // This is not an error, because the internal DNS need not resolve the public names.
+            return List.of(); // A name that does not resolve is not an error, because the internal DNS need not know the public names.
         }
     }
 

@@ -10,16 +10,16 @@ import org.trestle.node.edge.link.LinkFailure;
 import org.trestle.node.edge.link.LinkState;
 
 /**
- * Everything that the cluster knows about one edge at one moment.
+ * A snapshot of everything that the cluster knows about one edge proxy.
  *
- * @param link this node's link
- * @param tunnels the link of each node that has answered
- * @param report the edge's own report; null if this node's link is down
+ * @param link the state of this node's link to the edge
+ * @param tunnels the state of each responding node's link to the edge
+ * @param report the edge's own status report; null if this node's link is down
  */
 public record EdgeOverview(
         LinkState link, List<Tunnel> tunnels, @Nullable EdgeReport report) {
     /**
-     * The link of one node.
+     * The state of one node's link to an edge proxy.
      *
      * @param accepting whether the node accepts new clients
      * @param age the time since the link came up or went down
@@ -40,7 +40,7 @@ public record EdgeOverview(
         }
     }
 
-    /** The summary of an edge. */
+    /** The overall state of the links between the nodes and one edge proxy. */
     public enum State {
         /** Every node that has answered is connected. */
         UP,

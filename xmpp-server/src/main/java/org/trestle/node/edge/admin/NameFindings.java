@@ -26,10 +26,11 @@ import org.trestle.node.pki.CertificateChecks;
 import org.trestle.turn.journal.TerminalEscaper;
 
 /**
- * The doctor's findings about the published names, their certificates and their DNS records.
+ * Builds the {@code xmpp doctor} findings about the public host names that the edge proxies serve, and about their
+ * certificates and DNS records.
  *
- * @param published the certificate that is presented for each published name
- * @param innerNames the host names at which nodes and call bridges reach the nodes
+ * @param published the certificate that is presented for each public name
+ * @param innerNames the internal host names at which nodes and call bridges reach the nodes
  * @param domains the XMPP domains
  * @param resolved the addresses of the names that this node could resolve in time
  */
@@ -90,8 +91,9 @@ record NameFindings(
     }
 
     /**
-     * Returns the warning for an unpublished name that a client asked the edge for. Scanners ask for arbitrary names,
-     * so a name that is unrelated to this installation gets a layer that is listed later in the report.
+     * Returns the warning for a host name that a client requested from an edge proxy but that is not published. A name
+     * that is unrelated to this installation probably comes from a scanner, so its warning is listed later in the
+     * report.
      */
     private Finding unpublished(EdgeOverview edge, Activity name) {
         boolean related = published.isEmpty()
@@ -114,10 +116,11 @@ record NameFindings(
     }
 
     /**
-     * Returns a finding if DNS does not lead to the edge's public address. Private addresses in the answers are
-     * ignored, because the internal DNS may differ from the public one. The relay's name is always checked. The
-     * published names are checked only while no client has reached the relay, because they may correctly lead to a load
-     * balancer.
+     * Returns a finding if a public DNS name does not resolve to the edge proxy's public address. Private addresses in
+     * DNS answers are ignored, because the internal DNS may differ from the public one.
+     *
+     * <p>The name of the edge's TURN relay is always checked. The names for web clients may legitimately point to a
+     * load balancer, so they are checked only while no client has reached the relay.
      */
     private Optional<Finding> publicAddress(EdgeOverview edge, EdgeProfile profile, EdgeReport report) {
         boolean reached = !report.relay().sightings().isEmpty();
@@ -147,7 +150,10 @@ record NameFindings(
         return Optional.empty();
     }
 
-    /** The doctor cannot see the outer firewall, so a port is verified only by a client that has come through it. */
+    /**
+     * Adds a finding for each of the edge proxy's public HTTPS and XMPP ports. A node cannot test the outer firewall,
+     * so a port counts as verified only if an outside client has connected to it.
+     */
     private static void ports(EdgeOverview edge, EdgeProfile profile, EdgeReport report, List<Finding> found) {
         for (PublicPort port : List.of(PublicPort.HTTPS, PublicPort.CLIENT)) {
             String subject =

@@ -25,7 +25,10 @@ import org.trestle.turn.relay.RelayRefusal;
 final class RelayFindings {
     private static final Set<ServerFunction> MEDIA = Set.of(ServerFunction.MEDIA);
 
-    /** Refusals that anyone on the internet can cause, such as a wrong password, are left out. */
+    /**
+     * The causes of refused TURN credentials that are reported as findings. Causes that anyone on the internet can
+     * trigger, such as a wrong password, are excluded.
+     */
     private static final Set<String> CREDENTIAL_CAUSES = Stream.of(
                     RelayRefusal.EXPIRED, RelayRefusal.CLOCK_OFF, RelayRefusal.RETIRED_KEY, RelayRefusal.SWITCHED_OFF)
             .map(RelayEventLogger::label)
@@ -71,7 +74,10 @@ final class RelayFindings {
         return relay.found;
     }
 
-    /** Returns whether the edge has the key with which credentials are issued. */
+    /**
+     * Returns whether the edge proxy has the key with which the cluster currently issues TURN credentials, and adds a
+     * finding if it does not.
+     */
     private boolean keys(CredentialSnapshot keys) {
         SharedKey newest = keys.newest();
         if (newest == null || !keys.timeLimited()) {
@@ -133,8 +139,8 @@ final class RelayFindings {
                 .ifPresent(
                         refusals -> found.add(
                                 new Finding(
-                                        // This layer lists the finding before the permanent warnings about
-                                        // certificates, because a client is failing now.
+                                        // Use the SERVICE layer so that this finding is listed before the long-standing
+                                        // certificate warnings, because clients are failing right now.
                                         Layer.SERVICE,
                                         Set.of(),
                                         "the relay of " + name + " has refused credentials (error 401, "

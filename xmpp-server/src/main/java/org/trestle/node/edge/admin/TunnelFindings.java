@@ -17,14 +17,17 @@ import org.trestle.node.edge.link.LinkState;
 
 /** The doctor's findings about the tunnels between the nodes and the edges. */
 final class TunnelFindings {
-    /** The functions that outside users lose when no edge serves. */
+    /** The server functions that outside users lose when no edge proxy accepts clients. */
     private static final Set<ServerFunction> OUTSIDE = Set.of(ServerFunction.LOGINS, ServerFunction.MEDIA);
 
     private static final Duration MAX_CLOCK_OFFSET = Duration.ofSeconds(5);
 
     private TunnelFindings() {}
 
-    /** A tunnel that is down is an outage only if no other edge serves. */
+    /**
+     * Returns the findings about the tunnels to the edge proxies. A tunnel that is down counts as an outage only if no
+     * edge can accept clients.
+     */
     static List<Finding> of(List<EdgeOverview> edges) {
         boolean served = edges.stream().anyMatch(EdgeOverview::isServing);
         Set<ServerFunction> stops = served ? Set.of() : OUTSIDE;

@@ -22,7 +22,10 @@ import org.trestle.edge.protocol.ControlCodec;
 import org.trestle.edge.protocol.ControlMessage;
 import org.trestle.node.edge.EdgeRecord;
 
-/** One attempt to open a control link. It reports its messages and exactly one end. Confined to its event loop. */
+/**
+ * One connection attempt, and the resulting connection, for a node's control link to an edge proxy. It passes received
+ * messages to its listener, and reports its end exactly once. Confined to its event loop.
+ */
 final class ControlConnection extends SimpleChannelInboundHandler<ControlMessage> {
     static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(2);
 

@@ -16,7 +16,10 @@ import org.trestle.net.buffer.BufferGuard;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.node.edge.EdgeRecord;
 
-/** Dials and tracks the data connections to one edge. Thread-safe. */
+/**
+ * Opens and tracks the data connections to one edge proxy. Each data connection carries one tunneled client or server
+ * connection. Thread-safe.
+ */
 final class DataConnections {
     /**
      * The maximum number of data connections to one edge. It stays below the roughly 28,000 source ports that a node
@@ -24,7 +27,10 @@ final class DataConnections {
      */
     static final int MAX_CLIENTS = 20_000;
 
-    /** Limits how fast an edge can make this node open sockets. */
+    /**
+     * The maximum number of connection attempts in progress. It limits how fast an edge proxy can make this node open
+     * sockets.
+     */
     private static final int MAX_DIALING = 1_000;
 
     private final EventLoopGroup loops;
@@ -44,7 +50,8 @@ final class DataConnections {
     }
 
     /**
-     * Dials a connection for a client. The address is the enrolled one, so an edge cannot choose where a node connects.
+     * Opens a data connection to the edge proxy for a client that is waiting there. It always connects to the address
+     * stored at enrollment, so an edge cannot make a node connect elsewhere.
      *
      * @param declined runs on any thread if the client will not be served
      */
@@ -59,7 +66,7 @@ final class DataConnections {
                 .handler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) {
-                        // The port that adopts the connection installs its handlers.
+                        // No handlers are added here; the service that takes over the connection installs its own.
                     }
                 })
                 .connect(edge.address());
@@ -84,7 +91,10 @@ final class DataConnections {
         });
     }
 
-    /** Dials the data connection for a server to which the edge has connected. The channel is as {@link Dialer} returns it. */
+    /**
+     * Opens the data connection for a remote XMPP server to which the edge proxy has connected for this node. The
+     * returned channel has no handlers, and reading is turned off.
+     */
     CompletionStage<Channel> dialOutbound(EdgeRecord edge, TunnelTicket ticket, EventLoop loop) {
         return Dialer.connect(edge.address(), loop, ControlConnection.CONNECT_TIMEOUT)
                 .thenApply(channel -> {
@@ -95,8 +105,11 @@ final class DataConnections {
                 });
     }
 
-    /** Resets all connections. Resumable sessions then wait for their clients. Must be called by one thread at a time. */
-    @SuppressWarnings("NonAtomicVolatileUpdate") // There is only one writer.
+    /**
+     * Aborts all data connections to this edge proxy. Sessions that support resumption (XEP-0198) then wait for their
+     * clients to reconnect. Must be called by one thread at a time.
+     */
+    @SuppressWarnings("NonAtomicVolatileUpdate") // Only one thread at a time increments the counter.
     void resetAll() {
         resets++;
         for (Channel channel : open) {

@@ -37,15 +37,16 @@ import org.trestle.xmpp.federation.policy.FederationStore;
 import org.trestle.xmpp.federation.stream.ServerXml;
 
 /**
- * This node's control link to one edge. It dials again whenever the link is down. If the edge is silent for its timeout, the link's
- * clients are reset; a link that is restored sooner keeps them. Confined to the control event loop, except for {@link #state}.
+ * This node's control link to one edge proxy. It reconnects whenever the link is down. The client connections through
+ * the edge survive a short outage of the link, but are reset if the edge stays silent for longer than its timeout.
+ * Confined to the control event loop, except for {@link #state}.
  */
 final class EdgeLink {
     private static final Logger log = LoggerFactory.getLogger(EdgeLink.class);
 
     /**
-     * The minimum number of timer ticks in one timeout. The edge's silence is measured by counting ticks and not by the
-     * clock, so that a pause of this node is not mistaken for silence of the edge.
+     * The minimum number of timer ticks per link timeout. The time for which the edge proxy has been silent is measured
+     * in ticks rather than clock time, so that a pause of this node is not mistaken for a dead edge.
      */
     private static final int TICKS_PER_TIMEOUT = 12;
 
@@ -73,8 +74,9 @@ final class EdgeLink {
     private boolean sentAccepting;
 
     /**
-     * The number of heartbeats that await a reply. Any further reply is ignored. Replies report the state of the edge's
-     * relay, so an edge could otherwise change the list of offered relays as often as it likes.
+     * The number of heartbeats that the edge proxy has not answered yet. A reply is ignored while this is zero. Each
+     * reply can change the list of offered TURN relays, so unsolicited replies would let an edge change that list at
+     * any rate.
      */
     private int unansweredHeartbeats;
 
@@ -95,8 +97,8 @@ final class EdgeLink {
     record Dependencies(EdgeLinks.Parts parts, EventLoop loop, TunnelledClients clients, Runnable onChange) {}
 
     /**
-     * The values from which an {@link EdgePolicy} is derived. Comparing them detects a change more cheaply than
-     * deriving the policy again.
+     * The inputs for the {@link EdgePolicy}, which holds the settings that the cluster sends to an edge proxy.
+     * Comparing the inputs detects a change more cheaply than deriving the settings again.
      */
     private record PolicySource(
             Set<String> members,
@@ -125,14 +127,14 @@ final class EdgeLink {
         return edge;
     }
 
-    /** Applies a change of the replicated state. */
+    /** Applies a changed record of this edge proxy from the replicated state, and sends the edge its new settings. */
     void update(EdgeRecord current) {
         edge = current;
         synchronize();
         publish();
     }
 
-    /** Thread-safe. */
+    /** Returns a snapshot of the link's state. Thread-safe. */
     LinkState state() {
         Published last = published;
         LinkState state = last.state();
@@ -206,8 +208,8 @@ final class EdgeLink {
     }
 
     /**
-     * Sends the policy if it has changed, and a heartbeat if one is due. The policy is sent only while this node
-     * accepts clients, because its replicated state may be out of date at other times.
+     * Sends the edge proxy its settings if they have changed, and a heartbeat if one is due. The settings are sent only
+     * while this node accepts clients, because its replicated state may be out of date at other times.
      */
     private void synchronize() {
         if (!welcomed) {
@@ -225,8 +227,8 @@ final class EdgeLink {
                     parts.credentials().get(),
                     new FederationStore(parts.cluster().tables()).mode() != FederationMode.OFF);
             boolean changed = !source.equals(sentPolicy);
-            // The new value is stored even if it is equal, so that the next comparison finds the same credential
-            // snapshot instance and is fast.
+            // Store the value even if it is unchanged. The next comparison then finds the identical credential snapshot
+            // instance and can skip comparing its content.
             sentPolicy = source;
             if (changed) {
                 send(new ControlMessage.Configure(new EdgePolicy(
@@ -334,7 +336,10 @@ final class EdgeLink {
         return up && welcomed && !edge.draining() && profile != null && profile.serverPort() != 0;
     }
 
-    /** Connects to another server through the edge. The ticket must be new. */
+    /**
+     * Asks the edge proxy to connect to another XMPP server, and then opens the data connection for it. {@code ticket}
+     * is a single-use random value that pairs the two connections.
+     */
     CompletionStage<Channel> connect(InetSocketAddress server, TunnelTicket ticket, EventLoop loop) {
         CompletableFuture<Void> connected = new CompletableFuture<>();
         connectRequests.put(ticket, connected);
@@ -350,7 +355,10 @@ final class EdgeLink {
         return connected.thenCompose(done -> data.dialOutbound(edge, ticket, loop));
     }
 
-    /** Asks the edge for its report. When the report arrives, the edge has applied the current policy of this node. */
+    /**
+     * Asks the edge proxy for its status report. Any changed settings are sent first, so the arrival of the report
+     * confirms that the edge has applied them.
+     */
     void requestReport(boolean withLog, CompletableFuture<EdgeReport> report) {
         synchronize();
         if (!welcomed || statusRequests.size() >= MAX_STATUS_REQUESTS) {
@@ -362,7 +370,7 @@ final class EdgeLink {
     }
 
     /**
-     * Closes the link and resets its clients.
+     * Closes the control link and resets the client connections through this edge proxy.
      *
      * @param revoke whether to tell the edge that it no longer belongs to the cluster
      */

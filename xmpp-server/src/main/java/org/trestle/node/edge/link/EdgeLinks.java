@@ -139,7 +139,7 @@ public final class EdgeLinks implements AutoCloseable {
         return links.values().stream().map(EdgeLink::state).toList();
     }
 
-    /** Completes when the links reflect the replicated state as this node has applied it. */
+    /** Returns a stage that completes when the links to the edge proxies match this node's current replicated state. */
     public CompletionStage<Void> reconciled() {
         return CompletableFuture.runAsync(this::reconcile, loop);
     }
@@ -178,7 +178,10 @@ public final class EdgeLinks implements AutoCloseable {
         return report;
     }
 
-    /** Connects to another XMPP server through a randomly chosen edge. The channel is as {@link Dialer} returns it. */
+    /**
+     * Connects to another XMPP server through a randomly chosen edge proxy. The returned channel has no handlers, and
+     * reading is turned off.
+     */
     public CompletionStage<Channel> connect(InetSocketAddress server, EventLoop target) {
         return CompletableFuture.supplyAsync(
                         () -> links.values().stream()
@@ -194,7 +197,10 @@ public final class EdgeLinks implements AutoCloseable {
                         loop);
     }
 
-    /** Presents a token to a new edge. The stage fails with a {@link ConsoleException} that names the cause. */
+    /**
+     * Enrolls a new edge proxy by sending it the secret from its enrollment token. The stage fails with a
+     * {@link ConsoleException} that names the cause.
+     */
     public CompletionStage<EdgeProfile> enroll(EdgeRecord edge, String secret) {
         CompletableFuture<EdgeProfile> enrolled = new CompletableFuture<>();
         ControlConnection connection = new ControlConnection(

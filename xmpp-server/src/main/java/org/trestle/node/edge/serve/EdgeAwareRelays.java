@@ -22,9 +22,9 @@ import org.trestle.turn.credentials.IssuedCredentials;
 import org.trestle.xmpp.feature.ExternalServices;
 
 /**
- * Adds the edges' relays to the TURN servers that are offered. For inside clients and call bridges, the inner address
- * of each edge is listed first, because an allocation there is their only path to outside clients. Outside clients get
- * the edges' public addresses, and never the nodes' relays. Thread-safe.
+ * Adds the edge proxies' relays to the TURN servers that are offered to clients. Internal clients and call bridges get
+ * each edge's internal address first, because an allocation there is their only path to outside clients. Outside
+ * clients get the edges' public addresses, and never the nodes' relays. Thread-safe.
  */
 public final class EdgeAwareRelays implements ExternalServices {
     private final Parts parts;
@@ -105,8 +105,9 @@ public final class EdgeAwareRelays implements ExternalServices {
     }
 
     /**
-     * Returns the credentials of {@code name} for each offered server. A server that is no longer offered gets none. It
-     * may be an edge, and the credentials for the nodes' relays must never be sent to an edge.
+     * Returns a lookup of the TURN credentials of the user {@code name} for each server. It yields null for a server
+     * that is no longer offered. Such a server may be an edge proxy, which must never receive the credentials for the
+     * nodes' relays.
      */
     @Override
     public Logins logins(String name) {

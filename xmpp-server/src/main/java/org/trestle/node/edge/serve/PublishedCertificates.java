@@ -18,8 +18,9 @@ import org.trestle.node.pki.CertificateProblem;
 import org.trestle.node.pki.PkiException;
 
 /**
- * Selects the certificate for each published name: the one given to {@code edge publish}, or else the node's certificate if it
- * covers the name, or else a self-signed one that names only the published name. Thread-safe.
+ * Selects the certificate for each public host name that the edge proxies serve. In order of preference, it is the
+ * certificate given to {@code edge publish}, the node's certificate if that covers the name, or a self-signed
+ * certificate for that name alone. Thread-safe.
  */
 public final class PublishedCertificates {
     private static final Logger log = LoggerFactory.getLogger(PublishedCertificates.class);
@@ -49,7 +50,10 @@ public final class PublishedCertificates {
         return byName;
     }
 
-    /** Returns the certificates that expire soon, except the node's own, which have their own alarm. */
+    /**
+     * Returns a problem for each public name's certificate that expires soon. The node's own certificates are skipped,
+     * because they have a separate alarm.
+     */
     public List<CertificateProblem> problems() {
         return byName.entrySet().stream()
                 .filter(name -> !name.getValue().equals(node.forHost(name.getKey())))

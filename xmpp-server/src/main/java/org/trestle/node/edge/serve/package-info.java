@@ -1,4 +1,7 @@
-/** What a node offers the clients of the edges: the public ports with their certificates, and the edges' TURN relays. */
+/**
+ * The services that a node provides to clients that connect through an edge proxy: the public ports with their
+ * certificates, and the list of the edges' TURN relays.
+ */
 @NullMarked
 package org.trestle.node.edge.serve;
 
