@@ -19,7 +19,8 @@ import org.trestle.node.shell.LocalTerminal;
  */
 public final class BackupMain {
     static {
-        Locale.setDefault(Locale.ROOT); // Set the locale before libraries load, because they use its digits in file names.
+        // Set the locale before libraries load, because they use its digits in file names.
+        Locale.setDefault(Locale.ROOT);
     }
 
     private BackupMain() {}
@@ -32,7 +33,8 @@ public final class BackupMain {
         List<String> arguments = new ArrayList<>(Main.decodeArguments(typed));
         arguments.add(0, "backup");
         arguments.removeIf(word -> word.startsWith("--node="));
-        int node = arguments.indexOf("--node"); // Every console command accepts --node. This command needs no node, so it ignores the option.
+        // Every console command accepts --node. This command needs no node, so it ignores the option.
+        int node = arguments.indexOf("--node");
         if (node >= 0) {
             arguments.subList(node, Math.min(node + 2, arguments.size())).clear();
         }

@@ -19,7 +19,8 @@ import org.trestle.node.logs.Logs;
 /** The entry point of {@code trestle bridge --config FILE}, which runs the packaged call bridge until it is stopped. */
 public final class BridgeMain {
     static {
-        Locale.setDefault(Locale.ROOT); // Set the locale before libraries load, because they use its digits in file names.
+        // Set the locale before libraries load, because they use its digits in file names.
+        Locale.setDefault(Locale.ROOT);
     }
 
     private static final Logger log = LoggerFactory.getLogger(BridgeMain.class);

@@ -28,7 +28,8 @@ import org.trestle.node.shell.StartCommand;
  */
 public final class DoctorMain {
     static {
-        Locale.setDefault(Locale.ROOT); // Set the locale before libraries load, because they use its digits in file names.
+        // Set the locale before libraries load, because they use its digits in file names.
+        Locale.setDefault(Locale.ROOT);
     }
 
     private static final String JSON = "--json";

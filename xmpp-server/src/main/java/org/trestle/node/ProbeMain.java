@@ -17,7 +17,8 @@ import org.trestle.node.shell.Invocation;
 /** The entry point of {@code trestle probe outside}, which runs on a machine that has no node. */
 public final class ProbeMain {
     static {
-        Locale.setDefault(Locale.ROOT); // Set the locale before libraries load, because they use its digits in file names.
+        // Set the locale before libraries load, because they use its digits in file names.
+        Locale.setDefault(Locale.ROOT);
     }
 
     private ProbeMain() {}

@@ -50,7 +50,8 @@ import org.trestle.turn.relay.AlternateServers;
  */
 public final class TurnMain {
     static {
-        Locale.setDefault(Locale.ROOT); // Set the locale before libraries load, because they use its digits in file names.
+        // Set the locale before libraries load, because they use its digits in file names.
+        Locale.setDefault(Locale.ROOT);
     }
 
     private static final Logger log = LoggerFactory.getLogger(TurnMain.class);

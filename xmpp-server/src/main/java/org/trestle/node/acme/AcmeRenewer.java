@@ -224,7 +224,8 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
                 monitor.succeeded();
             }
         } catch (AcmeFailure exception) {
-            monitor.succeeded(); // A refusal by the CA has its own alarm, so it does not count as a failure of this task.
+            // A refusal by the CA has its own alarm, so it does not count as a failure of this task.
+            monitor.succeeded();
         } catch (ConsoleException | PkiException unusable) {
             nextCheck = dependencies.clock().get().plus(INITIAL_BACKOFF);
             log.warn("cannot order a certificate at the moment: {}", unusable.getMessage());
@@ -291,7 +292,8 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
             return;
         }
         lastAttempted = fingerprint;
-        OrderPlan confirmed = plan(trigger); // Check again, because another node may just have obtained the certificate.
+        // Check again, because another node may just have obtained the certificate.
+        OrderPlan confirmed = plan(trigger);
         if (confirmed == null) {
             Await.done(dependencies.rows().clearOrder(), Await.CHANGE_TIMEOUT);
         } else {

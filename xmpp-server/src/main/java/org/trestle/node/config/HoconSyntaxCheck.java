@@ -166,7 +166,9 @@ final class HoconSyntaxCheck {
      */
     private void value(int option, int list) throws SyntaxError {
         int start = at;
-        char kind = END; // HOCON concatenates only parts of the same kind (strings, lists or sections). This records the position at which kinds are mixed.
+        // HOCON concatenates only parts of the same kind (strings, lists or sections). This records the position at
+        // which kinds are mixed.
+        char kind = END;
         int mixedAt = -1;
         if (++depth > MAX_DEPTH) {
             throw new SyntaxError(line(at), "sections and lists are nested too deeply", true);

@@ -201,7 +201,8 @@ public final class Options {
 
     private int number(String name, String expected, int min, int max) throws ConfigurationException {
         double exact = read(name, expected, () -> config.getDouble(name));
-        if (config.getString(name).matches("\\d{1,3}\\.\\d{3}")) { // Reject a thousands separator: 10.000 would be read as 10.
+        // Reject a thousands separator: 10.000 would be read as 10.
+        if (config.getString(name).matches("\\d{1,3}\\.\\d{3}")) {
             throw new ConfigurationException(where(value(name).origin()) + name + " = " + config.getString(name)
                     + ", expected " + expected + ", without a thousands separator");
         }

@@ -90,9 +90,8 @@ public final class CommandDispatcher implements Console {
             typed.add(invocation.program());
         }
         typed.addAll(invocation.arguments());
-        if (typed.size() > 1
-                && typed.get(0)
-                        .equals("trestle")) { // Ignore a leading "trestle", which operators may type at the SSH prompt as they would in a shell.
+        // Ignore a leading "trestle", which operators may type at the SSH prompt as they would in a shell.
+        if (typed.size() > 1 && typed.get(0).equals("trestle")) {
             typed.remove(0);
         }
         boolean json = typed.remove(JSON);

@@ -178,8 +178,9 @@ public final class Fields<T> implements Schema<T> {
     public void describe(JsonGenerator json) throws IOException {
         json.writeStringField("type", "object");
         json.writeObjectFieldStart("properties");
-        Set<String> described =
-                new HashSet<>(); // Describe each JSON name only once. A field may be declared twice, with alternative labels for the text output.
+        // Describe each JSON name only once. A field may be declared twice, with alternative labels for the text
+        // output.
+        Set<String> described = new HashSet<>();
         for (Field<T, ?> field : fields) {
             if (described.add(field.name())) {
                 field.describe(json);

@@ -21,7 +21,8 @@ final class SrvOrder {
                 .add(record));
         List<SRVRecord> order = new ArrayList<>();
         for (List<SRVRecord> equal : byPriority.values()) {
-            equal.sort(Comparator.comparing(SRVRecord::getWeight)); // The weighted selection in RFC 2782 requires records with weight 0 to come first.
+            // The weighted selection in RFC 2782 requires records with weight 0 to come first.
+            equal.sort(Comparator.comparing(SRVRecord::getWeight));
             while (!equal.isEmpty()) {
                 int chosen = random.nextInt(
                         equal.stream().mapToInt(SRVRecord::getWeight).sum() + 1);

@@ -59,7 +59,11 @@ final class LinkCommands {
             .with("silentNodes", Schema.list(Schema.TEXT), Report::silent)
             .withText(LinkCommands::text);
 
-    /** @param failure the step that explains why the probe has failed, or null */
+    /**
+     * The result of a test connection to another server.
+     *
+     * @param failure the step that explains why the test has failed, or null if it has succeeded
+     */
     private record Probe(
             DomainPair pair,
             List<ConnectionStep> steps,

@@ -23,7 +23,7 @@ import org.trestle.xmpp.federation.FederationSettings;
 import org.trestle.xmpp.federation.connect.FederationNetwork;
 import org.trestle.xmpp.federation.stream.FederationTls;
 
-/** Connects federation to the node's resolvers, certificates and edges. Thread-safe. */
+/** Gives the federation service access to the node's DNS resolvers, certificates and edge proxies. Thread-safe. */
 public final class NodeFederation implements FederationNetwork, AutoCloseable {
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);
     private static final int MAX_QUEUED_LOOKUPS = 4096;

@@ -150,8 +150,8 @@ public final class JitsiCommands implements Capability {
             DomainCommands.checkNotCallBridgeAddress(callBridges, settings, each);
         }
         Change.Builder change = Change.of();
-        // Once passwords are required, repeating the command without --passwords keeps that setting. The main domain
-        // must not be opened to anonymous users by accident, because Jicofo trusts every user of that domain.
+        // If passwords are already required, keep that setting even without --passwords. Repeating the command must not
+        // accidentally open the main domain to anonymous users, because Jicofo trusts every user of that domain.
         boolean passwords = request.has(PASSWORDS) || (before != null && settings.anonymous(installation.guests()));
         List<String> logins = new ArrayList<>(List.of(domain, installation.serviceAccountDomain()));
         if (passwords) {
@@ -176,7 +176,10 @@ public final class JitsiCommands implements Capability {
         return new EnableResult(installation, serviceAccounts, passwords ? installation.guests() : null);
     }
 
-    /** Returns the MUC domains that the setup uses, and the default MUC domains that it does not need. */
+    /**
+     * Returns the MUC domains whose settings the Jitsi Meet setup changes: the two that it enables, and the default
+     * {@code conference.} subdomains, which it disables if they are unused.
+     */
     private static Set<String> roomsOf(JitsiInstallation installation) {
         return new TreeSet<>(List.of(
                 "conference." + installation.domain(),

@@ -16,7 +16,10 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
 import org.trestle.node.shell.ConsoleException;
 
-/** Commits the changes that a directory causes in the accounts of its domain. Thread-safe; all methods block. */
+/**
+ * Commits the account changes that result from synchronizing a domain with its LDAP directory. Thread-safe; all methods
+ * block.
+ */
 final class LdapAccountWriter {
     private static final Logger LOG = LoggerFactory.getLogger(LdapAccountWriter.class);
     private static final int UPDATES_PER_CHANGE = 50;
@@ -37,7 +40,10 @@ final class LdapAccountWriter {
         return user.name() + "@" + domain;
     }
 
-    /** Commits the updates. One whose account has changed since it was read is skipped; the next run reconsiders it. */
+    /**
+     * Commits the account updates. An update is skipped if its account has changed since it was read; the next
+     * synchronization handles that account again.
+     */
     void update(List<SyncPlan.Update> updates) throws ConsoleException {
         for (int start = 0; start < updates.size(); start += UPDATES_PER_CHANGE) {
             List<SyncPlan.Update> batch = updates.subList(start, Math.min(updates.size(), start + UPDATES_PER_CHANGE));
@@ -59,7 +65,7 @@ final class LdapAccountWriter {
         }
     }
 
-    /** Creates and links the accounts of users. */
+    /** Creates an account for each of these LDAP users, and links it to the user's directory entry. */
     void create(List<LdapUser> users) throws ConsoleException {
         AccountTransfer transfer = accounts.transfer(cluster::level);
         for (int start = 0; start < users.size(); start += AccountTransfer.MAX_BATCH_ACCOUNTS) {
@@ -84,7 +90,10 @@ final class LdapAccountWriter {
         }
     }
 
-    /** Deletes the account of the previous owner of a login name with all its data, and creates one for the new owner. */
+    /**
+     * Handles a login name that now belongs to a different LDAP entry: deletes the old account with all its data, and
+     * creates a new account for the new entry.
+     */
     void replace(LdapUser successor, ExternalAccountStore.AccountState former) throws ConsoleException {
         await(cluster.tables().barrier());
         ExternalAccountStore.AccountState current = links.read(former.jid());

@@ -199,7 +199,8 @@ public final class LdapCommands implements Capability {
         } else if (caFile != null && !caFile.equalsIgnoreCase("none")) {
             values.put(LdapOption.CA, pem(new PkiFile(caFile, request.terminal().file(caFile))));
         }
-        // The stored password is never sent to another server or used for another account.
+        // If the URL or the bind DN changes, ask for the password again, so that the stored one is never sent to
+        // another server or used for another account.
         boolean otherTarget = Stream.of(LdapOption.URL, LdapOption.BIND_DN)
                 .anyMatch(option -> !Objects.equals(stored.get(option), values.get(option)));
         String password = LdapOption.PASSWORD.flag();

@@ -25,7 +25,10 @@ import org.trestle.node.shell.ConsoleException;
 
 /** Checks the logins of one domain against its directory, and synchronizes the domain's accounts. Thread-safe; blocks. */
 final class LdapDomain {
-    /** The time that one run may spend on rosters and vCards, so that they do not delay the next check for disabled users. */
+    /**
+     * The time that one synchronization may spend on rosters and vCards. It is limited so that this work does not delay
+     * the next check for disabled users.
+     */
     private static final Duration COPY_TIME_LIMIT = Duration.ofSeconds(15);
 
     private static final int MAX_LOGIN_ATTEMPTS = 3;
@@ -66,7 +69,10 @@ final class LdapDomain {
         return client;
     }
 
-    /** Checks a password, and then creates or updates the user's account, which need not wait for a synchronization. */
+    /**
+     * Checks a password against the directory, and then creates or updates the user's account. A new user can thus log
+     * in without waiting for the next synchronization.
+     */
     PasswordVerdict logIn(String name, String password, LdapStep.Trace trace) throws LdapFailure, ConsoleException {
         LdapSession.Login login = client.call(trace, session -> session.logIn(name, password, trace));
         if (login.refusal() != null) {
@@ -109,7 +115,11 @@ final class LdapDomain {
         throw new ConsoleException("the account " + writer.jid(user) + " is being changed concurrently; try again");
     }
 
-    /** Replaces the account of a reused name, unless the whole directory shows that the operator has to decide. */
+    /**
+     * Replaces the account of a login name that now belongs to a different LDAP entry. It first reads the whole
+     * directory, and returns false without a change if the operator must confirm the replacement, for example because
+     * many entry IDs have changed.
+     */
     private boolean replace(LdapUser user) throws LdapFailure, ConsoleException {
         Map<String, ExternalAccountStore.AccountState> linked = links.linked(domain);
         ExternalAccountStore.AccountState former = linked.get(user.name());

@@ -45,14 +45,20 @@ import org.trestle.node.shell.ConsoleException;
  * Thread-safe.
  */
 public final class LdapService implements ExternalPasswords, AlarmTracker.Source, AutoCloseable {
-    /** The pause between two runs. A disabled user must lose all sessions within a minute, including the runs' duration. */
+    /**
+     * The pause between two synchronizations with the directory. The pause and the synchronization together must take
+     * less than a minute, which is the deadline for ending a disabled user's sessions.
+     */
     static final Duration SYNC_INTERVAL = Duration.ofSeconds(15);
 
     private static final Logger LOG = LoggerFactory.getLogger(LdapService.class);
     private static final int LOGIN_THREADS = 8;
     private static final int MAX_QUEUED_LOGINS = 256;
 
-    /** A login that has waited this long is refused, because its client is about to give up. */
+    /**
+     * The maximum time that a login may wait in the queue. After this time it is refused, because its client is about
+     * to give up.
+     */
     private static final Duration MAX_QUEUE_TIME = Duration.ofSeconds(10);
 
     private final Cluster cluster;
@@ -76,13 +82,14 @@ public final class LdapService implements ExternalPasswords, AlarmTracker.Source
         this.failures = registry.counter("xmpp.ldap.failures");
     }
 
-    /** Starts the periodic runs. */
+    /** Starts the periodic synchronization and health check of each directory. */
     void start() {
         if (closed) {
             return;
         }
         timers.after(SYNC_INTERVAL, this::start);
-        workers.keySet().removeIf(domain -> !links.hasSource(domain)); // Their idle threads end by themselves.
+        // A removed worker needs no shutdown, because its idle threads end by themselves.
+        workers.keySet().removeIf(domain -> !links.hasSource(domain));
         store.list().forEach(settings -> worker(settings.domain()).scheduleRun());
     }
 
@@ -90,12 +97,15 @@ public final class LdapService implements ExternalPasswords, AlarmTracker.Source
         return workers.computeIfAbsent(domain, DomainWorker::new);
     }
 
-    /** Returns the directory of a domain with its current settings. */
+    /** Returns the object that accesses a domain's LDAP directory with the currently stored settings. */
     LdapDomain domain(String domain) throws LdapFailure, ConsoleException {
         return worker(domain).current();
     }
 
-    /** Returns a directory with settings that have not been stored. */
+    /**
+     * Returns an object that accesses an LDAP directory with the given settings, so that they can be tested before they
+     * are stored.
+     */
     LdapDomain trial(LdapSettings settings) throws LdapFailure {
         return new LdapDomain(settings, cluster, accounts, vcards, timers);
     }

@@ -33,7 +33,10 @@ final class ProfileSync {
     /** The maximum size of a photo. In Base64 it must fit into one stanza. */
     static final int MAX_PHOTO_BYTES = 128 << 10;
 
-    /** Maps a bare JID to one byte that says whether a photo was copied, followed by a digest of the copied values. */
+    /**
+     * The table that records what was last copied into each account's vCard. It maps a bare JID to one byte that says
+     * whether a photo was copied, followed by a digest of the copied values.
+     */
     private static final String TABLE = Accounts.DATA_TABLE_PREFIX + "ldap-profile";
 
     private static final String VCARD = "vcard-temp";
@@ -43,7 +46,10 @@ final class ProfileSync {
     private final AccountVCards vcards;
     private final String domain;
 
-    /** The entries whose profiles have been read in their present state, so that photos are not fetched in every run. */
+    /**
+     * The LDAP entries that have not changed since their profiles were last read. They are skipped, so that photos are
+     * not fetched in every synchronization.
+     */
     private final Set<LdapUser> upToDate = new HashSet<>();
 
     ProfileSync(Tables tables, AccountVCards vcards, String domain) {
@@ -103,7 +109,8 @@ final class ProfileSync {
                     account,
                     MAX_PHOTO_BYTES >> 10);
         }
-        // The user's own photo stays unless the directory has one, or has just lost the one that was copied.
+        // Replace the vCard's photo only if the directory has one, or if the previously copied photo was removed from
+        // the directory. Otherwise keep the photo that the user set.
         boolean replacePhoto = hasPhoto || (copied != null && copied.value().length > 0 && copied.value()[0] == 1);
         LdapAccountWriter.await(vcards.merge(account, properties(profile, replacePhoto, hasPhoto)));
         LdapAccountWriter.await(tables.commit(

@@ -25,7 +25,10 @@ final class SharedRosterSync {
     private final SharedRosterStore rosters;
     private final String domain;
 
-    /** The input of the latest run, and the roster versions that were found to agree with it. */
+    /**
+     * The directory data from which the last synchronization computed the rosters. The next field holds the version of
+     * each roster that was verified against this data.
+     */
     private List<Map<String, ?>> input = List.of();
 
     private final Map<String, Long> verified = new HashMap<>();
@@ -129,7 +132,10 @@ final class SharedRosterSync {
                 .sum();
     }
 
-    /** Commits and empties a batch. Returns the number of its accounts if a user has changed a roster meanwhile, or else 0. */
+    /**
+     * Commits a batch of roster writes and empties the list. Returns 0 on success. If a concurrent roster change made
+     * the commit fail, returns the number of accounts in the batch, which remain to be updated.
+     */
     private int commit(List<Change.Op> batch) throws ConsoleException {
         boolean applied = batch.isEmpty()
                 || LdapAccountWriter.await(tables.commit(new Change(batch))).applied();

@@ -11,31 +11,44 @@ import org.trestle.auth.ldap.LdapListing;
 import org.trestle.auth.ldap.LdapUser;
 
 /**
- * The changes that make the accounts of a domain agree with a listing of its directory. Changes that look like a fault of
- * the directory instead of its administrator's intent are held back and reported as problems.
+ * The changes that make a domain's accounts match a listing of its LDAP directory. Mass changes that may result from a
+ * fault in the directory are not applied; they are reported as problems for the operator to confirm.
  */
 final class SyncPlan {
-    /** From this number on, missing users are held back if they are the majority, and changed entry IDs in any case. */
+    /**
+     * The number of affected users at which a change needs the operator's confirmation. It applies to users whose entry
+     * ID has changed, and to users who have disappeared from the directory if they are more than half of the active
+     * accounts.
+     */
     private static final int SUSPICIOUS_COUNT = 5;
 
     private static final int MAX_NAMES_SHOWN = 5;
 
-    /** Replaces the password marker of an account that awaits the operator's decision, so that no later run deletes it. */
+    /**
+     * A special value for an account's password marker. It flags an account whose LDAP entry ID has changed and that
+     * awaits the operator's decision, so that a later synchronization does not delete it.
+     */
     private static final String HELD_MARKER = "held";
 
-    /** What the operator has confirmed. */
+    /** The confirmations that an operator can give for changes that a synchronization does not make automatically. */
     enum Approval {
-        /** Suspend the missing users, however many there are. */
+        /** Suspend the accounts of all users who have disappeared from the directory, regardless of their number. */
         SUSPEND_MISSING,
-        /** Entries with new IDs are the same people. */
+        /**
+         * Directory entries whose IDs have changed still belong to the same people, so their accounts and data are
+         * kept.
+         */
         KEEP_DATA,
-        /** Entries with new IDs are other people, however many there are. */
+        /**
+         * Directory entries whose IDs have changed belong to different people, so the old accounts are deleted,
+         * regardless of their number.
+         */
         DELETE_DATA,
-        /** Local accounts belong to the entries with the same names. */
+        /** Link each local account to the directory entry with the same name. */
         ADOPT
     }
 
-    /** The new link and suspension of an existing account. */
+    /** An update of an existing account: its link to a directory entry, and whether it is suspended. */
     record Update(ExternalAccountStore.AccountState account, ExternalAccountStore.Link link, boolean suspended) {}
 
     final List<Update> updates = new ArrayList<>();
@@ -43,16 +56,24 @@ final class SyncPlan {
     /** The users who need a new account. */
     final List<LdapUser> newcomers = new ArrayList<>();
 
-    /** The users whose login name belongs to the account of another entry, which must be deleted first. */
+    /**
+     * The directory users whose login name is still held by the account of a different LDAP entry. That account must be
+     * deleted before theirs is created.
+     */
     final List<LdapUser> successors = new ArrayList<>();
 
-    /** The users who may log in and have, or will get, a linked account. */
+    /**
+     * The directory users who may log in, and whose account is linked to their entry or will be linked by this plan.
+     */
     final List<LdapUser> active = new ArrayList<>();
 
     /** The conditions that need an operator. */
     final List<String> problems = new ArrayList<>();
 
-    /** The names of directory users who have a local account instead. */
+    /**
+     * The names of directory users for whom a local account of the same name exists, which the directory does not
+     * control.
+     */
     final List<String> shadowed = new ArrayList<>();
 
     private final String domain;
@@ -61,10 +82,15 @@ final class SyncPlan {
     private final List<String> unusable = new ArrayList<>();
     private boolean reliable;
 
-    /** Whether so many users are missing that the directory may be in the middle of a rebuild. */
+    /**
+     * Whether the suspension of missing users was postponed, because so many are missing that the directory may be in
+     * the middle of a rebuild.
+     */
     private boolean missingHeld;
 
-    /** @param linked the linked accounts by name, as they were before the directory was read */
+    /**
+     * @param linked the accounts that are linked to LDAP entries, by name, as they were before the directory was read
+     */
     SyncPlan(
             String domain,
             Map<String, ExternalAccountStore.AccountState> linked,
@@ -94,7 +120,10 @@ final class SyncPlan {
         }
     }
 
-    /** Returns whether {@link #active} is the whole truth, so that others may be removed from shared rosters. */
+    /**
+     * Returns whether {@link #active} is known to list all users who may log in. Only then may other users be removed
+     * from shared rosters.
+     */
     boolean isReliable() {
         return reliable;
     }
@@ -117,7 +146,8 @@ final class SyncPlan {
                 update(account, user);
             }
         } else if (user.entryId().isEmpty() || entries.size() > 1 || !user.mayLogIn()) {
-            // Nothing is deleted until a successor can actually use the name.
+            // The name now belongs to a different entry, which cannot log in. Treat the old user as missing, and keep
+            // the account's data until the new entry can use the name.
             markMissing(account);
         } else {
             successors.add(user);
@@ -143,7 +173,9 @@ final class SyncPlan {
             String name, List<LdapUser> entries, ExternalAccountStore.@Nullable AccountState account) {
         LdapUser user = entries.get(0);
         if (entries.stream().noneMatch(LdapUser::mayLogIn) || (account != null && account.link() != null)) {
-            return; // An account with a link was created by a login while the directory was being read.
+            // Skip a user who may not log in. Also skip an account that a login has created and linked while the
+            // directory was being read.
+            return;
         }
         if (entries.size() > 1 || user.entryId().isEmpty()) {
             unusable.add(name);
@@ -175,7 +207,11 @@ final class SyncPlan {
         }
     }
 
-    /** A directory that was rebuilt gives every entry a new ID, which must not delete everybody's data. */
+    /**
+     * Decides what happens to accounts whose login name now belongs to an LDAP entry with a different ID. Normally such
+     * an account is replaced. If many are affected, they are only suspended until the operator decides, because a
+     * rebuilt directory gives every entry a new ID.
+     */
     private void decideSuccessors(Map<String, ExternalAccountStore.AccountState> linked) {
         int count = successors.size();
         if (count == 0) {

@@ -16,13 +16,14 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Encodes each log event as one JSON object. Logback's own encoder would omit the names of a message's values and write
- * the time as a number.
+ * Encodes each log event as one JSON object. Logback's own JSON encoder is not used, because it omits the names of a
+ * message's arguments and writes the time as a number.
  */
 final class JsonLogEncoder extends EncoderBase<ILoggingEvent> {
     private static final JsonFactory JSON = new JsonFactory();
 
-    // The text format in conf/logback.xml has the same limits.
+    // The maximum length of a log message. This limit and the one for stack traces match those of the text format in
+    // conf/logback.xml.
     private static final int MAX_MESSAGE_CHARS = 4000;
     private static final int MAX_STACK_TRACE_CHARS = 32_000;
 

@@ -17,16 +17,16 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Marker;
 
 /**
- * Rate limits all log output of the process, including that of libraries, before it reaches any appender. Each log statement has
- * its own token bucket, so a flood of one message does not hide others. Thread-safe.
+ * Rate limits all log output of the process, including that of libraries, before it reaches any appender. Each log
+ * statement has its own token bucket, so a flood of one message does not hide others. Thread-safe.
  *
- * <p>A statement is identified by its logger and its format string. Some libraries format their messages themselves, so each logger
- * also has a limit on the rate of format strings that it has not used recently.
+ * <p>A statement is identified by its logger and its format string. Some libraries format their messages themselves, so
+ * every message looks like a new statement. Each logger therefore also has a rate limit for new format strings.
  */
 final class LogLimiter extends TurboFilter {
     static final Duration REPORT_INTERVAL = Duration.ofSeconds(10);
 
-    /** A stack trace costs as much as this many lines. */
+    /** For the rate limit, a log event with a stack trace counts as this many lines. */
     static final int STACK_TRACE_COST = 10;
 
     private static final int MAX_FORMATS_PER_LOGGER = 128;

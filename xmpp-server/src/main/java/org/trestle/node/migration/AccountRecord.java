@@ -6,10 +6,11 @@ import org.trestle.node.migration.source.ImportedNode;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * A record of an account that waits to be imported. Archived messages take another path.
+ * One item of an account's data, such as a roster item or a vCard, that is waiting to be imported. Archived messages
+ * are imported separately, by {@link ArchiveImport}.
  *
- * @param digest identifies the record with its content; see {@link ImportLedger}
- * @param content the element; for a PEP node its configuration form
+ * @param digest a hash of the record, by which a repeated import recognizes it; see {@link ImportLedger}
+ * @param content the XML element; for a PEP node, its configuration form
  * @param node the PEP node that the record describes or belongs to, or null
  * @param id the ID of a PEP item or the blocked address; otherwise empty
  * @param time when an offline message was stored

@@ -21,7 +21,7 @@ import org.trestle.xmpp.xml.Element;
 final class AccountRecordBuffer implements AutoCloseable {
     private static final int WRITERS = 32;
 
-    /** The limit of the buffered XML. Its parsed form takes several times as much. */
+    /** The maximum amount of buffered XML, in characters. The parsed form takes several times as much memory. */
     private static final int MAX_CHARS = 2 << 20;
 
     private final MigrationReport report;

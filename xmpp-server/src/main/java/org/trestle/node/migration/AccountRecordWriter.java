@@ -35,7 +35,10 @@ import org.trestle.xmpp.xml.Element;
 
 /** Writes records of one account, and blocks until they are committed. A record that exceeds a limit is reported and skipped. */
 final class AccountRecordWriter {
-    /** The interfaces to the features' data, which all writers of an import share. */
+    /**
+     * The stores for rosters, block lists and other account data that an import writes to. All writers of one import
+     * share them.
+     */
     record Targets(
             Store store,
             RosterTransfer rosters,
@@ -66,12 +69,15 @@ final class AccountRecordWriter {
         }
     }
 
-    /** Only counts the records that {@link #write} would import. */
+    /** Adds the records to the import's counts without writing them, for a dry run. */
     void count() {
         records.forEach((kind, ofKind) -> report.add(kind, ofKind.size()));
     }
 
-    /** The vCard and the legacy bookmarks are converted to PEP nodes, so they come before the nodes, which take precedence. */
+    /**
+     * Writes all records of the account. The vCard and the legacy bookmarks are converted to PEP nodes, so they are
+     * written first; imported PEP nodes then overwrite the converted data.
+     */
     void write() throws ConsoleException {
         writeRoster();
         List<AccountRecord> blocked = of(DataKind.BLOCKED_ADDRESSES);
@@ -179,7 +185,10 @@ final class AccountRecordWriter {
         report.add(record.kind(), 1);
     }
 
-    /** Waits for a write. A refusal of the data is reported, and a failure of the cluster ends the import. */
+    /**
+     * Waits for a write, and returns whether it succeeded. Data that the server rejects is reported as skipped, whereas
+     * a cluster failure aborts the import with an exception.
+     */
     private boolean succeeds(String what, CompletionStage<?> stage) throws ConsoleException {
         String refusal = Await.done(
                 stage.handle((done, failed) -> failed == null ? "" : refusal(Failures.cause(failed))),

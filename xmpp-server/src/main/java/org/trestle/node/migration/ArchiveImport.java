@@ -23,14 +23,17 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.ElementContent;
 import org.trestle.xmpp.xml.XmlWriter;
 
-/** Writes imported messages to the archives in batches, a few of which are in flight at a time. A repeated ID replaces its record. */
+/**
+ * Writes imported messages to the archives in batches, with a few batches in flight at a time. A message whose ID is
+ * already in the archive replaces the stored one.
+ */
 final class ArchiveImport {
     private static final int BATCH_BYTES = 128 * 1024;
     private static final int MAX_MESSAGE_BYTES = 300 * 1024;
     private static final int MAX_ID_CHARS = 128;
     private static final int MAX_IN_FLIGHT = 4;
 
-    /** An upper bound of what an operation adds to the texts and the payload that it holds. */
+    /** An upper bound on the size of one archive operation, not counting its strings and its message payload. */
     private static final int OPERATION_OVERHEAD_BYTES = 128;
 
     private final Store store;
@@ -44,7 +47,10 @@ final class ArchiveImport {
         this.dryRun = dryRun;
     }
 
-    /** Returns the operation for a message of an account. The archive adds the stanza ID when the message is read. */
+    /**
+     * Returns the operation that stores a message in an account's personal archive. The account's old stanza ID element
+     * is removed, because the archive adds one whenever the message is read.
+     */
     static StoreOperation.Import personal(BareJid account, String id, Instant time, Element element) {
         List<ElementContent> content = new ArrayList<>(element.content());
         content.removeIf(part -> part instanceof Element child

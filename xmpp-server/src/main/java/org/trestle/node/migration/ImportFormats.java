@@ -64,7 +64,8 @@ final class ImportFormats {
         }
         List<String> documents = new ArrayList<>();
         for (String entry : entries) {
-            // The other files are parts that one of these documents includes.
+            // Skip XML files whose root is <host> or <user>; they are fragments that a complete XEP-0227 document
+            // includes.
             if (entry.endsWith(".xml") && !start(files, name + "/" + entry).matches("(<\\?.*?\\?>)?<(host|user).*")) {
                 documents.add(name + "/" + entry);
             }

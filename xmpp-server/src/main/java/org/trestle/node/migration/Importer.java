@@ -27,9 +27,15 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.XmlWriter;
 
-/** Validates what a source reads, and writes it to the cluster. It runs on the command's thread, whose waits slow the reading down. */
+/**
+ * Validates the data that an {@link ImportSource} reads, and writes it to the cluster. It runs on the command's thread,
+ * so waiting for commits applies backpressure to the reading.
+ */
 final class Importer implements ImportSink, AutoCloseable {
-    /** The options that decide who reads a node and what it keeps. Servers spell the others too differently, so they get their defaults. */
+    /**
+     * The PEP node options that are imported, chiefly those for access control and item retention. Other options get
+     * their default values, because their spelling varies too much between servers.
+     */
     private static final Set<String> NODE_OPTIONS = Set.of(
             "pubsub#access_model",
             "pubsub#publish_model",
@@ -54,7 +60,10 @@ final class Importer implements ImportSink, AutoCloseable {
     /** The accounts that a dry run would have created. */
     private final Set<String> previewed = new HashSet<>();
 
-    /** The owners whose data has been reported as skipped, which is done once for each. */
+    /**
+     * The unknown accounts and rooms whose data has already been reported as skipped, so that each is reported only
+     * once.
+     */
     private final Set<BareJid> unknownOwners = new HashSet<>();
 
     Importer(MigrationDependencies services, MigrationReport report, boolean dryRun) {
@@ -187,7 +196,7 @@ final class Importer implements ImportSink, AutoCloseable {
 
     @Override
     public void pepNode(BareJid account, ImportedNode node) throws ConsoleException {
-        // An invalid address is reported here, with its position in the input.
+        // Parse the JIDs now only to validate them, so that an invalid one is reported with its position in the input.
         node.affiliations().keySet().forEach(Jid::of);
         node.subscribers().forEach(Jid::of);
         List<Field> fields = new ArrayList<>();
@@ -234,8 +243,8 @@ final class Importer implements ImportSink, AutoCloseable {
 
     @Override
     public void offlineMessage(BareJid account, Instant time, Element message) throws ConsoleException {
-        StanzaElements.message(
-                message, account); // An invalid message is reported here, with its position in the input.
+        // Convert the message now only to validate it, so that an error is reported with its position in the input.
+        StanzaElements.message(message, account);
         if (exists(account)) {
             records.add(account, DataKind.OFFLINE_MESSAGES, message, null, "", time);
         }

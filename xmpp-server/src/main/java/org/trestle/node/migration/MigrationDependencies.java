@@ -51,7 +51,7 @@ public record MigrationDependencies(
         return new AccountContent(cluster, store, timers, executor);
     }
 
-    /** Returns a pool for the work of one command, which bounds the number of its tasks. Its threads end when they are idle. */
+    /** Returns a bounded thread pool for one import or export. Its threads end when they are idle. */
     static ThreadPoolExecutor pool(int threads) {
         ThreadPoolExecutor pool = new ThreadPoolExecutor(
                 threads,

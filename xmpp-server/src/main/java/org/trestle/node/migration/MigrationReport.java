@@ -16,7 +16,10 @@ import org.trestle.node.shell.ConsoleException;
 
 /** Counts the records of an import or export, shows its progress, and reports what it skips. Thread-safe. */
 final class MigrationReport {
-    /** The result lists this many skipped records. Standard error lists all of them. */
+    /**
+     * The maximum number of skipped records that the command's result lists. All skipped records are printed to
+     * standard error.
+     */
     static final int MAX_LISTED = 100;
 
     static final Fields<MigrationReport> FIELDS = fields();

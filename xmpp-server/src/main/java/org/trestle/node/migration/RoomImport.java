@@ -66,7 +66,10 @@ final class RoomImport {
         rooms.put(address, room.with(List.copyOf(room.affiliations().keySet()), Affiliation.NONE));
     }
 
-    /** The archive of a private room must not be added to a room that somebody else has created at its address. */
+    /**
+     * Returns whether an existing room is the room being imported, judged by its persistence and its owners. This keeps
+     * the archive of a private room out of an unrelated room that somebody else has created at the same address.
+     */
     private static boolean isSameRoom(Room room, ImportedRoom imported) {
         List<String> owners = imported.affiliations().entrySet().stream()
                 .filter(each -> each.getValue().equals("owner"))

@@ -18,8 +18,8 @@ final class StanzaElements {
     private StanzaElements() {}
 
     /**
-     * Returns the element's XML, which the server's own parser has accepted. Another server may have stored something that XMPP forbids,
-     * and sending that would end the stream of every client that reads it.
+     * Serializes the element, and verifies that this server's XMPP parser accepts the result. Another server may have
+     * stored XML that XMPP forbids, which would end the stream of every client that receives it.
      */
     static String checkedXml(Element element) {
         String xml = XmlWriter.text(element, "");
@@ -46,7 +46,10 @@ final class StanzaElements {
                 Payload.of(element.children().toArray(Element[]::new)));
     }
 
-    /** Converts a message of an account, whose own address may be implied. */
+    /**
+     * Converts a {@code message} element that belongs to an account. A missing {@code from} or {@code to} attribute
+     * defaults to the account's JID.
+     */
     static Message message(Element element, BareJid account) {
         return message(element, address(element, "from", account), address(element, "to", account));
     }

@@ -108,7 +108,8 @@ public final class CallRegistry {
             if (failure == null && !answer.isError()) {
                 synchronize(call);
             } else {
-                call.needsReport = true; // The report failed; it is retried after the next heartbeat, unless the call has ended by then.
+                // The report failed; it is retried after the next heartbeat, unless the call has ended by then.
+                call.needsReport = true;
             }
         });
     }

@@ -110,7 +110,8 @@ final class JanusRoom implements CallMedia {
         JanusParticipant updated = participants.get(participant.session());
         if (updated != null) {
             updated.enforceMute();
-            publishersChanged(); // Select the simulcast layers again, because a shared screen needs different layers than a camera.
+            // Select the simulcast layers again, because a shared screen needs different layers than a camera.
+            publishersChanged();
         }
     }
 

@@ -45,7 +45,8 @@ final class RelayCredentials {
         return link.ask(Iq.Type.GET, Element.of("services", EXTDISCO).build()).thenCompose(answer -> {
             List<Element> relays = relays(answer.child("services", EXTDISCO));
             if (relays.isEmpty()) {
-                return CompletableFuture.completedFuture(null); // Without a TURN relay, Janus offers only its own addresses as candidates.
+                // Without a TURN relay, Janus offers only its own addresses as candidates.
+                return CompletableFuture.completedFuture(null);
             }
             Element nearest = relays.get(0);
             Element request = Element.of("credentials", EXTDISCO)

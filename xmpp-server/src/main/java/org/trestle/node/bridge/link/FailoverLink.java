@@ -139,7 +139,9 @@ public final class FailoverLink implements ServerLink, NodeConnection.Events {
                 && server.equals(stanza.to())
                 && stanza instanceof Iq iq
                 && !iq.isRequest()) {
-            origin.write(ByteBufUtil.getBytes(bytes)); // Answer a node's request over the connection that delivered it, because only that node expects the response.
+            // Answer a node's request over the connection that delivered it, because only that node expects the
+            // response.
+            origin.write(ByteBufUtil.getBytes(bytes));
         } else if (!output.send(ByteBufUtil.getBytes(bytes))) {
             log.warn("dropped a stanza, because the nodes have not acknowledged the earlier ones");
         }

@@ -40,7 +40,8 @@ public record HostResources(Path data, long free, long open, long maxDescriptors
         long open;
         try {
             open = unix.getOpenFileDescriptorCount();
-        } catch (InternalError noneLeft) { // Counting descriptors needs a descriptor itself, so this error means that all are in use.
+        } catch (InternalError noneLeft) {
+            // Counting descriptors needs a descriptor itself, so this error means that all are in use.
             open = maxDescriptors;
         }
         return new HostResources(data, free(data), open, maxDescriptors);

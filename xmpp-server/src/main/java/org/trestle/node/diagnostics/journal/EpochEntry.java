@@ -63,9 +63,8 @@ record EpochEntry(
         if (reason != other.reason) {
             return reason.compareTo(other.reason) < 0 ? this : other;
         }
-        return to.isAfter(other.to)
-                ? this
-                : other; // Prefer the later end time: it comes from the observer that was in contact with the node last.
+        // Prefer the later end time: it comes from the observer that was in contact with the node last.
+        return to.isAfter(other.to) ? this : other;
     }
 
     @Override

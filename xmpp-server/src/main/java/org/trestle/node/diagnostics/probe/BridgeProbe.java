@@ -209,7 +209,8 @@ public final class BridgeProbe {
                 .tables()
                 .barrier()
                 .handle((done, lost) -> lost == null)
-                .toCompletableFuture() // Set the timeout on this derived future and not on the read barrier, which other callers may share.
+                // Set the timeout on this derived future and not on the read barrier, which other callers may share.
+                .toCompletableFuture()
                 .completeOnTimeout(false, LEADER_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
                 .thenApply(there -> there
                         ? ProbeStep.done("leader", "the round trip to the leader took " + millis(asked) + " ms")

@@ -43,7 +43,9 @@ final class TcpConnectProbe {
             }
             return Map.copyOf(probe.failures);
         } catch (IOException noMoreFiles) {
-            return Map.of(); // This node has run out of file descriptors, so report no port as unreachable. Another check reports the shortage.
+            // This node has run out of file descriptors, so report no port as unreachable. Another check reports the
+            // shortage.
+            return Map.of();
         }
     }
 

@@ -176,7 +176,8 @@ public final class SupportCommands implements Capability {
                         && command.usage().arguments().stream().noneMatch(Usage.Parameter::required))
                 .map(ConsoleCommand::words)
                 .filter(words -> !Set.copyOf(PER_NODE_COMMANDS).contains(words))
-                .filter(words -> !words.startsWith("syslog ")) // Skip the syslog commands; the bundle already includes each node's log.
+                // Skip the syslog commands; the bundle already includes each node's log.
+                .filter(words -> !words.startsWith("syslog "))
                 .filter(words -> !words.equals("probe turn")) // This is an alias of "turn probe".
                 .toList());
         dependencies.callBridges().list().stream()

@@ -360,7 +360,8 @@ public final class EdgeCommands {
     private Confirmation remove(Request request) throws ConsoleException {
         String name = existing(request).name();
         Await.appliedEverywhere(parts.cluster(), parts.store().remove(name));
-        parts.control().survey(); // The result is unused; the call waits until this node has closed its link to the removed edge.
+        // The result is unused; the call waits until this node has closed its link to the removed edge.
+        parts.control().survey();
         return Confirmation.of("the edge " + name
                 + " is removed; the nodes close its connections and issue no more credentials for its relay");
     }

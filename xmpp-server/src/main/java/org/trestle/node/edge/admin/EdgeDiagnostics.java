@@ -152,7 +152,8 @@ public final class EdgeDiagnostics implements AutoCloseable {
         try {
             return List.of(parts.resolver().addresses(name));
         } catch (UnknownHostException unknown) {
-            return List.of(); // A name that does not resolve is not an error, because the internal DNS need not know the public names.
+            // A name that does not resolve is not an error, because the internal DNS need not know the public names.
+            return List.of();
         }
     }
 

@@ -11,7 +11,10 @@ import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.xml.Element;
 
-/** Collects the PEP nodes of ejabberd, whose options, affiliations and items refer to them by number. */
+/**
+ * Collects the PEP nodes in ejabberd's database by their numeric IDs, which the separate records for options,
+ * affiliations and items refer to.
+ */
 final class EjabberdNodes {
     private record Entry(BareJid owner, ImportedNode node) {}
 
@@ -25,7 +28,8 @@ final class EjabberdNodes {
     void option(String number, String name, List<String> values) {
         Entry entry = nodes.get(number);
         if (entry != null) {
-            // Nearly all nodes have the same options, and all nodes are held in memory.
+            // Intern the strings to save memory: all PEP nodes are held in memory, and nearly all have the same
+            // options.
             entry.node()
                     .options()
                     .put(

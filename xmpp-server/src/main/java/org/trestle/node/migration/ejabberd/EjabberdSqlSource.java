@@ -67,7 +67,8 @@ public final class EjabberdSqlSource implements ImportSource {
         String serverKey = row.get("serverkey").textOr("");
         List<ScramKey> keys = new ArrayList<>();
         if (!serverKey.isEmpty()) {
-            // The column then holds the stored key, with a prefix such as "sha256:" unless the hash function is SHA-1.
+            // With SCRAM, the password column holds the StoredKey. It has a prefix such as "sha256:" unless the hash
+            // function is SHA-1.
             sink.attempt(
                     () -> "the password of " + account(row),
                     () -> keys.add(ScramCredentials.ofBase64(
@@ -196,7 +197,10 @@ public final class EjabberdSqlSource implements ImportSource {
                         sink, row.get("nodeid").text(), row.get("itemid").text(), xml(row, "payload")));
     }
 
-    /** The ID of a message is its time in microseconds. The user name of a room is its whole address. */
+    /**
+     * Imports one row of ejabberd's archive table. The timestamp in microseconds also serves as the message's ID. For a
+     * room's message, the username column holds the room's JID.
+     */
     private void archivedMessage(ImportSink sink, Term row) throws ConsoleException {
         String id = row.get("timestamp").text();
         Instant time = Instant.EPOCH.plus(Long.parseLong(id), ChronoUnit.MICROS);

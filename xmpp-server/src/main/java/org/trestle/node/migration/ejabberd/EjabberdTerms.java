@@ -80,14 +80,21 @@ final class EjabberdTerms {
                 content);
     }
 
-    /** Returns the values of a node's option, which is a list only for the roster groups. */
+    /**
+     * Returns the values of a PEP node's option. Every option has a single value, except the list of allowed roster
+     * groups.
+     */
     static List<String> optionValues(Term value) {
         return value.isScalar()
                 ? List.of(value.text())
                 : value.items().stream().filter(Term::isScalar).map(Term::text).toList();
     }
 
-    /** ejabberd keeps a contact who has only asked for a subscription in the roster table too, but does not show it to clients. */
+    /**
+     * Imports one entry of ejabberd's roster table as a roster item, a pending subscription request, or both. ejabberd
+     * also stores unanswered requests from strangers in this table but hides them from clients, so those do not become
+     * roster items.
+     */
     static void contact(ImportSink sink, BareJid account, Element item, boolean pendingIn, String request)
             throws ConsoleException {
         boolean onlyRequest = pendingIn
@@ -107,8 +114,8 @@ final class EjabberdTerms {
     static ImportedRoom room(BareJid address, Term optionList) {
         Term options = properties(optionList);
         boolean membersOnly = options.get("members_only").flagOr(false);
-        // In a room with members_by_default, everybody who enters has voice, although ejabberd calls the room
-        // moderated.
+        // Import a room with members_by_default as unmoderated: ejabberd calls it moderated, but gives every occupant
+        // voice.
         boolean moderated = options.get("moderated").flagOr(true)
                 && !options.get("members_by_default").flagOr(true);
         RoomConfig config = new RoomConfig(
@@ -155,7 +162,10 @@ final class EjabberdTerms {
                 vCard.isEmpty() ? null : Element.parse(vCard));
     }
 
-    /** Some values are a text in one version of ejabberd, and a tuple that starts with this text in another. */
+    /**
+     * Returns the text of a term, or of its first element if it is a tuple. Some values are a plain text in one version
+     * of ejabberd, and a tuple that starts with that text in another.
+     */
     private static String first(Term term) {
         return term.items().isEmpty() ? term.textOr("") : term.get(0).text();
     }

@@ -53,7 +53,8 @@ final class ErlangReader implements Closeable {
     private Term term(int depth) throws IOException {
         in.checkDepth(depth);
         if (in.accept('#')) {
-            in.take(ByteScanner::isWordPart); // A map is read as a list of its keys and values.
+            // Skip the # prefix, so that an Erlang map is read as a flat list of its keys and values.
+            in.take(ByteScanner::isWordPart);
         }
         int first = in.peekToken();
         if (first == '{' || first == '[') {
@@ -110,7 +111,10 @@ final class ErlangReader implements Closeable {
         return Term.of(bytes.toByteArray());
     }
 
-    /** The characters of a text with the suffix {@code /utf8} are in the file's encoding, which is either UTF-8 or Latin-1. */
+    /**
+     * Converts the bytes of an Erlang string with the suffix {@code /utf8} to UTF-8. The file is in either UTF-8 or
+     * Latin-1, so bytes that are not valid UTF-8 are read as Latin-1.
+     */
     private static byte[] asUtf8(byte[] text) {
         boolean valid = Arrays.equals(new String(text, StandardCharsets.UTF_8).getBytes(StandardCharsets.UTF_8), text);
         return valid ? text : new String(text, StandardCharsets.ISO_8859_1).getBytes(StandardCharsets.UTF_8);

@@ -22,7 +22,10 @@ import org.trestle.xmpp.xml.Namespaces;
 
 /** Reads the file that {@code ejabberdctl dump} writes. Each record is a tuple that starts with the name of its table. */
 public final class MnesiaDumpSource implements ImportSource {
-    /** Tables that an earlier pass has read, and indexes and caches, which hold nothing that a user would miss. */
+    /**
+     * The tables that the second pass ignores without a warning: those that the first pass has imported, and indexes
+     * and caches, which hold no user data.
+     */
     private static final Set<String> HANDLED = Set.of(
             "tables",
             "passwd",
@@ -87,7 +90,8 @@ public final class MnesiaDumpSource implements ImportSource {
     private static void account(ImportSink sink, BareJid account, Term password) throws ConsoleException {
         List<ScramKey> keys = new ArrayList<>();
         if (!password.isScalar()) {
-            // Later versions name the hash function before the iteration count, which is the last field in all of them.
+            // Read the SCRAM iteration count from the last field. Its index varies, because later ejabberd versions
+            // insert the hash function before it.
             sink.attempt(
                     () -> "the password of " + account,
                     () -> keys.add(ScramCredentials.ofBase64(

@@ -46,7 +46,7 @@ final class SqlTableFiles {
         return unread;
     }
 
-    /** Does nothing if the table has no file. */
+    /** Passes each row of a table to the handler. Does nothing if the table has no file. */
     void read(String table, ImportSink sink, RowHandler handler) throws IOException, ConsoleException {
         if (!unread.remove(table + SUFFIX)) {
             return;

@@ -33,7 +33,7 @@ final class ProsodyRecords {
     /** Prosody separates the namespace of an attribute from its name with this character. */
     private static final char NAMESPACE_SEPARATOR = '\1';
 
-    /** The options of a node whose names differ from those of their form fields. */
+    /** Maps Prosody's names of PEP node options to the XEP-0060 form field names, where the two differ. */
     private static final Map<String, String> NODE_OPTIONS = Map.of(
             "include_payload", "deliver_payloads", "payload_type", "type", "notify_items", "deliver_notifications");
 
@@ -173,7 +173,10 @@ final class ProsodyRecords {
                 message);
     }
 
-    /** A setting that was never changed is absent, and has the default of Prosody 0.12. */
+    /**
+     * Converts a persistent room. Prosody omits the settings that were never changed, so the defaults of Prosody 0.12
+     * are used for them.
+     */
     void room(BareJid address, Term room) throws ConsoleException {
         Term data = room.get("_data");
         if (!data.get("persistent").flagOr(false)) {
@@ -257,7 +260,7 @@ final class ProsodyRecords {
                 attributes.add(attribute);
             }
         });
-        // Lua tables have no order, and a repeated import must produce the same bytes.
+        // Sort the attributes, because Lua tables have no order and a repeated import must produce the same bytes.
         attributes.sort(Comparator.comparing(Attribute::name));
         List<ElementContent> content = new ArrayList<>();
         for (Term child : stanza.items()) {

@@ -22,7 +22,9 @@ public final class ProsodySource implements ImportSource {
     private static final String PEP_ITEMS_PREFIX = "pep_";
     private static final Set<String> OWNER_STORES = Set.of("accounts", "config");
 
-    /** Indexes and transient state, which hold nothing that a user would miss. */
+    /**
+     * Prosody's stores for indexes and transient state. They hold no user data, so they are skipped without a warning.
+     */
     private static final Set<String> INTERNAL_STORES =
             Set.of("archive_cleanup", "muc_log_cleanup", "state", "smacks_h", "cron", "account_details");
 
@@ -67,7 +69,7 @@ public final class ProsodySource implements ImportSource {
         return Objects.requireNonNullElse(files.list(directory), List.of());
     }
 
-    /** Prosody percent-encodes the characters of a name that are not letters or digits. */
+    /** Decodes a file name, in which Prosody percent-encodes all characters other than letters and digits. */
     private static String decode(String fileName) {
         return URLDecoder.decode(
                 fileName.replaceAll("%(?!\\p{XDigit}{2})", "%25").replace("+", "%2b"), StandardCharsets.UTF_8);
@@ -88,7 +90,10 @@ public final class ProsodySource implements ImportSource {
         }
     }
 
-    /** The stores are sorted by name, so the nodes in {@code pep} come before their items. */
+    /**
+     * Passes the data of all stores to the sink. The stores are read in order of name, so the PEP nodes in the
+     * {@code pep} store are passed before their items.
+     */
     @Override
     public void readData(ImportSink sink) throws IOException, ConsoleException {
         ProsodyRecords records = new ProsodyRecords(sink);
@@ -125,7 +130,7 @@ public final class ProsodySource implements ImportSource {
         for (String name : entries(files, store.path())) {
             String path = store.path() + "/" + name;
             if (name.endsWith(".lidx")) {
-                continue; // This is only an index of the list beside it.
+                continue; // Skip .lidx files, which only index the .list file of the same name.
             }
             if (!name.endsWith(".dat") && !name.endsWith(".list")) {
                 sink.skipped(path, "the name of a data file ends with .dat or .list");

@@ -9,7 +9,10 @@ import java.util.function.IntPredicate;
 public final class ByteScanner implements Closeable {
     public static final int END = -1;
 
-    /** No stanza is nested this deeply. The limit protects the stack of the recursive parsers. */
+    /**
+     * The maximum nesting depth of values. It is deeper than any real stanza, and protects the recursive parsers from
+     * stack overflow.
+     */
     private static final int MAX_DEPTH = 256;
 
     /** The limit for one record, which is held in memory. It leaves room for large avatars and rosters. */
@@ -102,7 +105,10 @@ public final class ByteScanner implements Closeable {
         return isDigit(c) || c == '_' || (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
     }
 
-    /** Returns the byte that a backslash and this letter stand for. Lua and Erlang agree on these. */
+    /**
+     * Returns the byte for the escape sequence that consists of a backslash and this letter. These sequences are the
+     * same in Lua and Erlang.
+     */
     public static int escaped(int letter) {
         int index = "bfnrtv".indexOf(letter);
         return index < 0 ? letter : "\b\f\n\r\t\013".charAt(index);

@@ -45,7 +45,10 @@ public final class ImportElements {
                 : OffsetDateTime.parse(required(delay, "stamp")).toInstant();
     }
 
-    /** Converts an attribute of a parser without namespaces. Returns null for a namespace declaration or an unknown prefix. */
+    /**
+     * Converts an attribute that a parser without namespace support has read. Returns null for a namespace declaration
+     * or an unknown prefix.
+     */
     public static @Nullable Attribute attribute(String name, String value) {
         if (name.startsWith("xml:")) {
             return new Attribute(XML_NAMESPACE, name.substring("xml:".length()), value);

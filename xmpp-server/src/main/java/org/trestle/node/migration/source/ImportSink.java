@@ -12,8 +12,9 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * Receives the data of another server, in the elements of XEP-0227 where that format has them. A method throws
- * {@link IllegalArgumentException} for a value that cannot be imported; {@link #attempt} reports that and continues.
+ * Receives the data that is imported from another server. Data is passed as XEP-0227 elements wherever that format
+ * defines them. A method throws {@link IllegalArgumentException} for a value that cannot be imported; {@link #attempt}
+ * reports such a value and continues.
  */
 public interface ImportSink {
 
@@ -23,7 +24,10 @@ public interface ImportSink {
         void run() throws ConsoleException;
     }
 
-    /** An account with neither a password nor keys cannot log in until it gets a password. */
+    /**
+     * Receives an account. An account with neither a password nor SCRAM keys cannot log in until an operator sets a
+     * password.
+     */
     void account(BareJid account, @Nullable String password, List<ScramKey> keys) throws ConsoleException;
 
     void room(ImportedRoom room) throws ConsoleException;
@@ -40,7 +44,7 @@ public interface ImportSink {
 
     void privateXml(BareJid account, Element element) throws ConsoleException;
 
-    /** Receives a node before its items. */
+    /** Receives a PEP node. It must be called before the node's items are passed. */
     void pepNode(BareJid account, ImportedNode node) throws ConsoleException;
 
     void pepItem(BareJid account, String node, String id, Element payload) throws ConsoleException;

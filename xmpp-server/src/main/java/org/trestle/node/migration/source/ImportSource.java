@@ -9,9 +9,12 @@ public interface ImportSource {
     /** Names the format for the operator. */
     String format();
 
-    /** Passes the accounts and the rooms to the sink. */
+    /** Performs the first pass over the input, which sends the accounts and the rooms to the sink. */
     void readOwners(ImportSink sink) throws IOException, ConsoleException;
 
-    /** Passes everything else to the sink. */
+    /**
+     * Performs the second pass over the input, which sends the data of the accounts and rooms, such as rosters and
+     * archives, to the sink.
+     */
     void readData(ImportSink sink) throws IOException, ConsoleException;
 }

@@ -9,7 +9,9 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.shell.Terminal;
 
-/** Reads the operator's files through the terminal, so that they need not be readable by the node. */
+/**
+ * Reads the operator's files through the console client, so that the node's own user needs no permission to read them.
+ */
 public final class InputFiles {
     private static final int BUFFER_BYTES = 8192;
 

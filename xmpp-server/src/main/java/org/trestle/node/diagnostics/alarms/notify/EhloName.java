@@ -48,7 +48,8 @@ final class EhloName {
             socket.connect(new InetSocketAddress(config.server(), config.port()));
             return socket.getLocalAddress();
         } catch (IOException unreachable) {
-            return InetAddress.getLoopbackAddress(); // Ignore the error: the SMTP connection will fail for the same reason and report it.
+            // Ignore the error: the SMTP connection will fail for the same reason and report it.
+            return InetAddress.getLoopbackAddress();
         }
     }
 

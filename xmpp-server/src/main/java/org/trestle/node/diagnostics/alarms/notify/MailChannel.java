@@ -74,8 +74,8 @@ record MailChannel(Mail config) implements NotificationChannel {
         Properties properties = new Properties();
         properties.setProperty("mail.smtp.localhost", EhloName.of(config));
         properties.setProperty("mail.smtp.sendpartial", "true");
-        properties.setProperty(
-                "mail.from", config.from()); // The library derives the Message-ID from this address; by default it would use the unqualified host name.
+        // The library derives the Message-ID from this address; by default it would use the unqualified host name.
+        properties.setProperty("mail.from", config.from());
         properties.setProperty("mail.smtp.auth", Boolean.toString(config.user() != null));
         properties.setProperty("mail.smtp.ssl.enable", Boolean.toString(config.security() == Security.TLS));
         properties.setProperty("mail.smtp.starttls.enable", Boolean.toString(config.security() == Security.STARTTLS));

@@ -65,7 +65,8 @@ final class SmtpErrors {
             return "the server does not support STARTTLS; set " + OPTION
                     + "security = tls if it supports implicit TLS, or none to send mail unencrypted";
         }
-        if (message.startsWith("530")) { // 530 means that STARTTLS (RFC 3207 section 4) or authentication (RFC 4954 section 6) is required.
+        // 530 means that STARTTLS (RFC 3207 section 4) or authentication (RFC 4954 section 6) is required.
+        if (message.startsWith("530")) {
             return message + ": set " + OPTION
                     + (config.security() == Security.NONE
                             ? "security = starttls"
