@@ -52,8 +52,8 @@ public record CertificateChain(List<X509Certificate> certificates, boolean incom
     }
 
     /**
-     * Returns the certificate's issuer. Among several with the same key, a currently valid one is preferred, otherwise
-     * the first.
+     * Returns the certificate in {@code given} that signed {@code certificate}, or null. If there are several, returns
+     * the first that is currently valid, or else the first.
      */
     private static @Nullable X509Certificate issuer(
             X509Certificate certificate, Collection<X509Certificate> given, Instant now) {

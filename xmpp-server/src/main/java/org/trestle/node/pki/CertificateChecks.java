@@ -21,7 +21,8 @@ public final class CertificateChecks {
     private CertificateChecks() {}
 
     /**
-     * Returns the reasons as phrases that follow the certificate's name, or an empty list if every client can connect.
+     * Returns the reasons why clients would reject the certificate, or an empty list. Each reason is a phrase to print
+     * after the certificate's name.
      *
      * @param domain the domain that clients expect, in ASCII; null if there is no specific one
      */

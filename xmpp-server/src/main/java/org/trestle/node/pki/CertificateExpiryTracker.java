@@ -13,8 +13,8 @@ import org.trestle.net.ServerIdentity;
 /** Warns about expiring certificates, once a day for each, starting thirty days before expiry. Not thread-safe. */
 public final class CertificateExpiryTracker {
     /**
-     * How long before expiry the warnings begin. It is capped at a quarter of the certificate's lifetime, because
-     * short-lived certificates are renewed automatically.
+     * How long before a certificate's expiry the warnings begin. For short-lived certificates, which are renewed
+     * automatically, the period is reduced to a quarter of their lifetime.
      */
     public static final Duration WARNING_PERIOD = Duration.ofDays(30);
 
@@ -29,7 +29,7 @@ public final class CertificateExpiryTracker {
      * @param remedy the command that replaces it
      */
     public record ExpiringCertificate(X509Certificate certificate, String owner, String message, String remedy) {
-        /** Converts this to the common form of certificate problems. */
+        /** Returns this expiry warning as a {@link CertificateProblem}. */
         public CertificateProblem problem() {
             return new CertificateProblem(CertificateProblem.Kind.ENDING, owner, message, remedy);
         }
@@ -46,7 +46,10 @@ public final class CertificateExpiryTracker {
                 : null;
     }
 
-    /** Returns a problem if the certificate of a name that the edges publish has expired or expires soon, otherwise null. */
+    /**
+     * Returns a problem if the certificate for {@code name}, a host name served by the edge proxies, has expired or
+     * expires soon. Otherwise returns null.
+     */
     public static @Nullable CertificateProblem ofPublishedName(String name, ServerIdentity identity, Instant now) {
         return expiresSoon(identity, now)
                 ? new CertificateProblem(
@@ -80,7 +83,7 @@ public final class CertificateExpiryTracker {
         return expiring;
     }
 
-    /** Returns the warnings that are due now. */
+    /** Returns a warning for each expiring certificate that has not yet had its daily warning. */
     public List<String> due(ServerIdentity own, Map<String, ServerIdentity> byDomain, Instant now) {
         List<ExpiringCertificate> expiring = expiring(own, byDomain, now);
         reminded.keySet()

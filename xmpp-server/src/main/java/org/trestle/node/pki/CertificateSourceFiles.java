@@ -13,7 +13,8 @@ import org.trestle.node.settings.NodeState;
 import org.trestle.node.shell.Utf8Input;
 
 /**
- * The current content of the source files from which a command installed a key, its certificate and an optional bundle.
+ * The current content of the key file, certificate file and optional CA bundle that an operator passed to an install
+ * command.
  */
 record CertificateSourceFiles(List<PkiFile> files) {
 
@@ -77,7 +78,7 @@ record CertificateSourceFiles(List<PkiFile> files) {
                 before.key(), before.certificate(), before.bundle(), area.install(named(before)), before.sources());
     }
 
-    /** Returns the files under the names that the operator knows. */
+    /** Returns these files labelled with the file names that the operator gave when installing the certificate. */
     private List<PkiFile> named(NodeState.Certificate installed) {
         List<PkiFile> named = new ArrayList<>(List.of(
                 new PkiFile(installed.key(), files.get(0).bytes()),

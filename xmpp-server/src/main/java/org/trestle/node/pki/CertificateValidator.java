@@ -28,8 +28,8 @@ public record CertificateValidator(
     }
 
     /**
-     * Returns the reasons why clients could not connect, as phrases that follow the certificate's name, or an empty
-     * list.
+     * Returns the reasons why clients could not connect with this certificate, or an empty list. Each reason is a
+     * phrase to print after the certificate's name.
      *
      * @param domain the domain that clients expect; null if there is no specific one
      */

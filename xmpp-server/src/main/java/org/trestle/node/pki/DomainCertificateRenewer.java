@@ -17,8 +17,9 @@ import org.trestle.node.settings.NodeState;
 import org.trestle.node.settings.SharedSettings;
 
 /**
- * Renews the certificates of additional domains for all nodes from files on this node. The most recently issued
- * certificate wins, so several nodes with their own files converge on the same one.
+ * Renews the certificates of additional domains from files on this node, and replicates them to all nodes. A
+ * certificate is replaced only by one that was issued later, so nodes with different files converge on the same
+ * certificate.
  */
 public final class DomainCertificateRenewer {
     private static final Logger log = LoggerFactory.getLogger(DomainCertificateRenewer.class);
@@ -38,8 +39,8 @@ public final class DomainCertificateRenewer {
     }
 
     /**
-     * Converts an identity for replication. Only the required chain is included, because a full CA bundle would not fit
-     * into a row.
+     * Converts a key and certificate to the form that is stored in the replicated table of domains. Only the required
+     * chain is included, because a full CA bundle would not fit into a row.
      */
     public static HostedDomain.Identity pack(
             ServerIdentity identity, String key, String certificate, @Nullable String bundle) {
@@ -63,9 +64,12 @@ public final class DomainCertificateRenewer {
         return new PkiFile(file.name(), file.pem().getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Reads the files again. Must not be called concurrently. */
+    /**
+     * Rereads the source files of each domain's certificate, and replicates any newer certificate. Must not be called
+     * concurrently.
+     */
     public void renew(NodeState state) {
-        replication.succeeded(); // Any renewal that failed earlier is attempted again below.
+        replication.succeeded(); // The call above clears any earlier replication failure, because the loop below retries every renewal.
         List<CertificateProblem> found = new ArrayList<>();
         for (HostedDomain domain : settings.domains()) {
             HostedDomain.Identity identity = domain.identity();

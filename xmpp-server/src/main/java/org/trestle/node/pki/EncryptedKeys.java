@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EncryptedKeys {
     /**
-     * Holds the provider, which is never registered. It is loaded on first use and supplies only the ciphers for these
-     * files.
+     * Holds the Bouncy Castle provider, which is loaded on first use. It only decrypts key files, and is not registered
+     * with the JVM.
      */
     private static final class Ciphers {
         static final BouncyCastleProvider ALL = new BouncyCastleProvider();
@@ -42,8 +42,8 @@ public final class EncryptedKeys {
     public static final String CERTIFICATE = ".crt";
 
     /**
-     * The empty password. PKCS #12 key derivation includes the string's terminating zero, which is all that an empty
-     * password contains.
+     * The empty password, written as a single zero character, because PKCS #12 key derivation includes a password's
+     * terminating zero.
      */
     private static final char[] NO_PASSWORD = {0};
 
@@ -88,7 +88,7 @@ public final class EncryptedKeys {
                 return unlock(file.name(), object, password);
             }
         }
-        file.key(); // This call throws if the file contains no key at all.
+        file.key(); // The call to key() above throws a more specific error if the file contains no key at all.
         throw new PkiException(file.name() + " is not locked");
     }
 

@@ -30,7 +30,10 @@ public final class IdentityLoader {
      */
     public record LoadedIdentity(List<PkiFile> files, ServerIdentity identity) {
 
-        /** Returns the identity for replication to all nodes, with the file names that the operator knows. */
+        /**
+         * Returns the key and certificate in the form that is replicated to all nodes, labelled with the operator's
+         * file names.
+         */
         public HostedDomain.Identity packed() {
             return DomainCertificateRenewer.pack(
                     identity, identity.keyFile(), identity.certificateFile(), identity.bundleFile());
@@ -87,8 +90,8 @@ public final class IdentityLoader {
             return IdentityFiles.read(
                     found.get(0), found.get(1), found.size() > 2 ? found.get(2) : null, Instant.now());
         } catch (PkiException unusable) {
-            // If the operator's key is encrypted, this call throws an error that says so. That error is the more useful
-            // one, because the node's file of the same name was then not a decrypted copy of this key.
+            // If the operator's key is encrypted, key() throws an error that says so. Prefer that error: it means that
+            // the node has no usable decrypted copy of this key.
             locked.key();
             throw unusable;
         }
@@ -101,11 +104,11 @@ public final class IdentityLoader {
     }
 
     /**
-     * Warns if the certificate lacks this node's host name or the name of a served domain. Clients of the primary
-     * domain can still connect in these cases.
+     * Warns the operator if the certificate lacks this node's host name or the name of a served domain. These are only
+     * warnings, because clients of the primary domain can still connect.
      *
-     * @param published the host name that "dns expected" assigns to a node that has only an address; null while there
-     *     is no domain
+     * @param published the host name that the command "dns expected" proposes for a node that has only an IP address;
+     *     null while there is no domain
      * @param domains the domains that have no certificate of their own
      */
     public void warnAboutMissingNames(

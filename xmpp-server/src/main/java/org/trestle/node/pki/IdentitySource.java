@@ -24,9 +24,9 @@ public final class IdentitySource {
     /**
      * The dependencies of this class.
      *
-     * @param owner the owner in messages, such as {@code the node's}
+     * @param owner the certificate's owner as worded in messages, such as {@code the node's}
      * @param about the machine-readable owner, as in {@link CertificateProblem#about}
-     * @param files the file area in which commands install certificates; null if there are no commands
+     * @param files the directory in which commands install certificates; null if the service has no such commands
      * @param configured the files named in the configuration
      * @param fallback the identity to use if none is installed or configured
      */
@@ -68,7 +68,8 @@ public final class IdentitySource {
     }
 
     /**
-     * Reloads the same files, which may have been renewed. Keeps the current identity if they are unusable.
+     * Reloads the key and certificate from their files, which may have been renewed. Returns {@code present} if the
+     * files are unusable.
      *
      * @param domain the domain that clients expect; null if there is no specific one
      */
@@ -91,8 +92,8 @@ public final class IdentitySource {
     }
 
     /**
-     * Installs a new copy of the source files if their content has changed. Returns null if there is no usable new
-     * content.
+     * Reinstalls the certificate if the files from which the operator installed it have changed. Returns null if they
+     * are unchanged or unusable.
      */
     public NodeState.@Nullable Certificate installRenewed(
             NodeState.@Nullable Certificate installed, ServerIdentity present, @Nullable String domain) {
@@ -125,7 +126,10 @@ public final class IdentitySource {
         return found;
     }
 
-    /** Describes a new certificate that is unusable, so that {@code present} remains in use. */
+    /**
+     * Creates the problem report for a renewed certificate that is unusable. The previous certificate, {@code present},
+     * remains in use.
+     */
     static CertificateProblem notRenewed(String owner, String about, ServerIdentity present, String reason) {
         return new CertificateProblem(
                 CertificateProblem.Kind.NOT_RENEWED,

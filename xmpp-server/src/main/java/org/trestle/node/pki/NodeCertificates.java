@@ -51,7 +51,10 @@ public final class NodeCertificates {
         @Nullable
         ServerIdentity issued(Instant now) throws PkiException;
 
-        /** Returns whether a domain is deliberately left out of the orders. It keeps the self-signed certificate. */
+        /**
+         * Returns whether the domain is deliberately excluded from certificate orders. Such a domain keeps the
+         * self-signed certificate.
+         */
         default boolean omits(String domain) {
             return false;
         }
@@ -145,7 +148,8 @@ public final class NodeCertificates {
     }
 
     /**
-     * Installs the renewed source files of the installed certificate. Returns null if they are unchanged or unusable.
+     * Reinstalls the node's certificate if the files from which the operator installed it have changed. Returns null if
+     * they are unchanged or unusable.
      */
     public NodeState.@Nullable Certificate installRenewed(NodeState state) {
         return source.installRenewed(state.certificate(), own(), domain());
@@ -214,7 +218,7 @@ public final class NodeCertificates {
         }
     }
 
-    /** Checks the certificates. This is slow, so the result is cached. */
+    /** Checks whether clients would accept the certificates in use, and caches the result because the check is slow. */
     private void validate() {
         Instant now = clock.get();
         List<CertificateProblem> found = new ArrayList<>();
@@ -267,7 +271,8 @@ public final class NodeCertificates {
     }
 
     /**
-     * Returns the host name that call bridges and users use if the DNS zone contains the records from "dns expected".
+     * Returns the host name that the command "dns expected" proposes for this node. The list is empty if the node
+     * already has a host name, or if there is no domain yet.
      */
     private List<String> published() {
         String domain = domain();

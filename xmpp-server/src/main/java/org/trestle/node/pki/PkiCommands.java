@@ -20,7 +20,8 @@ import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 
 /**
- * The {@code pki} commands, which manage keys, certificate signing requests and certificates in the node's file area.
+ * The {@code pki} commands, which manage keys, certificate signing requests and certificates in the node's {@code pki}
+ * directory.
  */
 public final class PkiCommands implements Capability {
     private static final String PASSWORD_FILE = "--password-file";
@@ -160,7 +161,7 @@ public final class PkiCommands implements Capability {
         String name = EncryptedKeys.unlockedName(file, EncryptedKeys.KEY);
         if (name == null) {
             EncryptedKeys.unlock(
-                    file, new char[0]); // This call throws an exception that describes the actual content of the file.
+                    file, new char[0]); // The call to unlock() above throws a more specific error if the file does not contain a key.
             throw new ConsoleException(file.name() + " is not locked");
         }
         EncryptedKeys.Unlocked unlocked = EncryptedKeys.unlockWithoutPassword(file);

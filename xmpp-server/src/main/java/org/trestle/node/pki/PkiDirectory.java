@@ -39,7 +39,10 @@ public final class PkiDirectory {
     /** The suffix of a file that is still being written. */
     private static final String TEMP_SUFFIX = ".new";
 
-    /** The folder with an empty marker for each file that a command has written. */
+    /**
+     * The subdirectory that records which files are command output, such as backups. It holds an empty marker file for
+     * each.
+     */
     private static final String OUTPUT_MARKERS = ".command-output";
 
     private final Path directory;
@@ -57,7 +60,7 @@ public final class PkiDirectory {
         return new PkiDirectory(directory);
     }
 
-    /** Returns the sorted names of the operators' files. */
+    /** Returns the sorted names of the files that operators can refer to in commands. */
     public List<String> list() throws PkiException {
         return names(Files::isRegularFile).stream()
                 .filter(name -> !name.endsWith(TEMP_SUFFIX))
@@ -124,8 +127,9 @@ public final class PkiDirectory {
     }
 
     /**
-     * Returns the part of a file that may be shown to any operator, or null unless the file holds certificates or
-     * certificate signing requests and no other object. Text around them is removed, because it may contain a password.
+     * Returns a file's content for display to any operator. Returns null if the file holds anything other than
+     * certificates and certificate signing requests. Text outside the PEM blocks is removed, because it may contain a
+     * password.
      */
     public byte @Nullable [] publicContent(String name) {
         try {
@@ -210,8 +214,8 @@ public final class PkiDirectory {
     }
 
     /**
-     * The roles of the files in a folder, in the order of the command's arguments. The role is also the stored file
-     * name, because operators choose arbitrary names.
+     * The role of a file in an installed certificate, in the order of the install command's arguments. Each file is
+     * stored under the name of its role, because the operator's file names are arbitrary.
      */
     public enum Role {
         KEY,
@@ -248,7 +252,9 @@ public final class PkiDirectory {
         }
     }
 
-    /** Returns the folder name for these files. */
+    /**
+     * Returns the name of the folder in which these files are installed. It is derived from a hash of their content.
+     */
     static String folder(List<PkiFile> files) {
         return FOLDER_PREFIX + digest(files);
     }
@@ -272,9 +278,9 @@ public final class PkiDirectory {
     }
 
     /**
-     * Returns an installed file under the name that the operator gave it.
+     * Reads one file of an installed certificate, and labels it with the operator's file name.
      *
-     * @param folder null if the file is directly in the file area
+     * @param folder the certificate's subdirectory; null if the file is at the top level of this directory
      */
     public PkiFile installed(@Nullable String folder, Role role, String name) throws PkiException {
         return new PkiFile(

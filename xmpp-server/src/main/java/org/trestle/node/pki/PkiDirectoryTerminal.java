@@ -10,7 +10,10 @@ import org.trestle.node.shell.NewFile;
 import org.trestle.node.shell.Terminal;
 import org.trestle.node.shell.Utf8Input;
 
-/** A terminal that also resolves file names in the node's file area, as shown by {@code pki list} and SFTP. */
+/**
+ * A terminal that also looks up file names in the node's {@code pki} directory, whose files {@code pki list} and SFTP
+ * show.
+ */
 public record PkiDirectoryTerminal(Terminal terminal, PkiDirectory area, FileCreator creator) implements Terminal {
 
     /** Creates the files that a command writes; see {@link Terminal#create}. */
@@ -19,7 +22,7 @@ public record PkiDirectoryTerminal(Terminal terminal, PkiDirectory area, FileCre
         NewFile create(String name, boolean replace) throws IOException, ConsoleException;
     }
 
-    /** Creates files on the operator's side. */
+    /** Creates a terminal that writes the output files of commands on the operator's side and not on the node. */
     public PkiDirectoryTerminal(Terminal terminal, PkiDirectory area) {
         this(terminal, area, terminal::create);
     }
@@ -83,8 +86,8 @@ public record PkiDirectoryTerminal(Terminal terminal, PkiDirectory area, FileCre
     }
 
     /**
-     * Returns the path of the operator's local file, even if this node cannot access it, or otherwise the path of the
-     * node's file.
+     * Returns the path of the operator's local file, even if this node cannot read it. If there is no local file,
+     * returns the path of the file with that name in the node's {@code pki} directory.
      */
     @Override
     public @Nullable String localPath(String name) {

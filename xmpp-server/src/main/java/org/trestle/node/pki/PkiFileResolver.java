@@ -25,7 +25,7 @@ public final class PkiFileResolver {
         this.state = state;
     }
 
-    /** Returns the node's file area. */
+    /** Returns the node's {@code pki} directory. */
     PkiDirectory area() {
         return area;
     }
@@ -70,8 +70,8 @@ public final class PkiFileResolver {
     }
 
     /**
-     * Returns the files that XMPP and the relay use, by name. If a different file has the same name, the name is
-     * prefixed with its service, as in {@code turn/fullchain.pem}.
+     * Returns the installed key and certificate files of XMPP and the TURN relay, by name. If two different files have
+     * the same name, one is prefixed with its service, as in {@code turn/fullchain.pem}.
      */
     private Map<String, PkiFile> installed() throws PkiException {
         Map<String, PkiFile> found = new LinkedHashMap<>();

@@ -101,7 +101,8 @@ final class PkiReader {
             throw new PkiException(name + " is damaged: a block that begins with \"" + BEGIN
                     + kind.lines().findFirst().orElse("") + "\" has no end; is the file truncated?");
         }
-        // Web forms and environment variables lose or escape line breaks.
+        // Rebuild the PEM block with proper line breaks, because web forms and environment variables lose or escape
+        // them.
         int content = label + DASHES.length();
         String clean = BEGIN + kind + "-----\n"
                 + text.substring(content, end)
@@ -183,7 +184,10 @@ final class PkiReader {
         }
     }
 
-    /** Normalizes an object, so that its type does not depend on the file format. */
+    /**
+     * Unwraps the keys and certificates in a parsed object, such as a key pair or a PKCS #7 bundle, so that callers see
+     * the same types for every file format.
+     */
     private static List<Object> kinds(Object object) throws IOException {
         if (object instanceof PEMKeyPair pair) {
             return List.of(pair.getPrivateKeyInfo());

@@ -36,10 +36,10 @@ public final class SelfSignedIdentityStore {
     }
 
     /**
-     * Returns the self-signed identity for these names.
+     * Returns the self-signed key and certificate for {@code names}, creating them if necessary.
      *
-     * @param more additional names to include if a new certificate is created. An existing certificate is not replaced
-     *     merely because it lacks them, since some clients pin its fingerprint.
+     * @param more additional names to include if a new certificate is created. An existing certificate that lacks them
+     *     is kept, because some clients pin its fingerprint.
      */
     ServerIdentity identity(List<String> names, List<String> more, Instant now) throws PkiException {
         Path key = directory.resolve("self.key");

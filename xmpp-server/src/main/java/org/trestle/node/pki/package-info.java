@@ -1,7 +1,7 @@
 /**
  * The keys and certificates that the node presents to clients and components. This package creates, parses and
- * validates them, and contains the {@code pki} commands and their file area. It handles only values and files, not
- * streams.
+ * validates them, and contains the {@code pki} commands and the directory that they manage. It does not handle network
+ * connections.
  */
 @NullMarked
 package org.trestle.node.pki;

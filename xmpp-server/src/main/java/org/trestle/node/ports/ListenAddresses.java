@@ -17,7 +17,10 @@ import org.trestle.node.shell.ConsoleException;
  */
 public record ListenAddresses(List<String> names, List<InetAddress> addresses) {
 
-    /** Resolves addresses, interface names, and the legacy console's interface letters. */
+    /**
+     * Resolves each name to addresses of this host. A name is an IP address, an interface name, or a letter ({@code a}
+     * for the first interface, {@code b} for the second).
+     */
     public static ListenAddresses of(List<String> names) throws ConsoleException {
         List<InetAddress> addresses = new ArrayList<>();
         for (String name : names) {

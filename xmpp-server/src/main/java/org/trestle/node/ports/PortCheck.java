@@ -48,8 +48,8 @@ public final class PortCheck {
     }
 
     /**
-     * Checks UDP ports. The relay's event loops share their port, so another program of the same user could bind it too
-     * and receive half of the packets. Only an exclusive trial bind detects that.
+     * Checks that the UDP ports are free by binding each exclusively. The TURN relay binds its port in shared mode, so
+     * it would not notice another program of the same user there, and would lose half of the packets to it.
      */
     public static void checkDatagrams(List<Port> ports) throws ConsoleException {
         for (Port port : ports) {

@@ -18,7 +18,10 @@ import org.trestle.cluster.time.Timers;
 public final class PublicNames {
     private static final Logger LOG = LoggerFactory.getLogger(PublicNames.class);
 
-    /** The replicated table. The leading dot in its name marks a table that a node may drop when it joins a cluster. */
+    /**
+     * The name of the replicated table of public names. The leading dot marks it as a table that a node may discard
+     * when it joins a cluster.
+     */
     private static final String TABLE = ".public-names";
 
     private static final ByteFormat FORMAT = new ByteFormat(1);
@@ -40,7 +43,10 @@ public final class PublicNames {
         }
     }
 
-    /** Publishes this node's name, or withdraws it if that is null, whenever the node starts serving. */
+    /**
+     * Writes this node's public name to the replicated table each time the node starts serving. A null name removes the
+     * node's row.
+     */
     public void publish(@Nullable String name, Timers timers) {
         cluster.onServing(serving -> update(name, timers));
     }

@@ -35,7 +35,10 @@ public record ConnectionInfo(
         };
     }
 
-    /** Returns the row for an RPC reply. Only the connection's own node, which knows the details, may call this. */
+    /**
+     * Encodes this connection as a row of strings for an RPC reply. Requires {@code details}, so only the node that
+     * holds the connection may call it.
+     */
     List<String> row() {
         Details known = Objects.requireNonNull(details);
         return List.of(

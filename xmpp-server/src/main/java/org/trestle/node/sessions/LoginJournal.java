@@ -15,8 +15,9 @@ import org.trestle.turn.journal.TerminalEscaper;
 import org.trestle.xmpp.stream.LoginListener;
 
 /**
- * Logs successful and refused logins. Refusals are recorded off the event loops: the time this takes depends on earlier
- * refusals, so an unauthenticated client that measures response times could otherwise learn which accounts exist.
+ * Logs successful and refused logins. The time needed to record a refusal depends on earlier refusals, so it is
+ * recorded off the event loops. Otherwise, an unauthenticated client could learn from response times which accounts
+ * exist.
  */
 public final class LoginJournal implements LoginListener {
     /** The rate limit for log lines about successful logins. After a restart, all clients log in at once. */

@@ -9,11 +9,14 @@ import org.trestle.cluster.api.Attachment;
 import org.trestle.cluster.api.Directory;
 
 /**
- * Tracks when each call bridge last connected or had its secret revoked. Refusals before that time count as resolved.
- * Thread-safe.
+ * Tracks when each call bridge last connected or had its secret revoked. A refused login of that bridge before this
+ * time counts as resolved. Thread-safe.
  */
 public final class ResolvedRefusalTracker {
-    /** The time of the last such event, keyed by component domain or by call bridge name. */
+    /**
+     * The time at which each call bridge last connected or had its secret revoked, keyed by component domain or by call
+     * bridge name.
+     */
     private final Map<String, Instant> last = new ConcurrentHashMap<>();
 
     private volatile Instant lastConnection = Instant.MIN;
@@ -40,8 +43,8 @@ public final class ResolvedRefusalTracker {
     }
 
     /**
-     * Returns whether a refusal of an unidentified call bridge is still unresolved. Any later connection resolves it;
-     * if a different call bridge connected, the refused one will soon be refused again.
+     * Returns whether no call bridge has connected since the given refused login, whose bridge is unknown. A connection
+     * by another bridge hides the problem only briefly, because the refused bridge soon retries and is refused again.
      */
     public boolean isUnresolved(Instant refused) {
         return refused.isAfter(lastConnection);

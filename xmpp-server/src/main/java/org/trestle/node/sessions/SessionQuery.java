@@ -25,7 +25,7 @@ public final class SessionQuery {
     public static final int MAX_RESULTS = 1000;
 
     private static final String SESSION_PAGE = "sessions.page";
-    /** The RPC of earlier releases, which returns only the first page. */
+    /** The name of the RPC that earlier releases use to list sessions. It returns only the first page. */
     private static final String SESSIONS = "sessions";
 
     private static final String REFUSALS = "refusals";
@@ -96,8 +96,8 @@ public final class SessionQuery {
     }
 
     /**
-     * Decodes a reply. The reply of an earlier release has no offset and starts at the first JID, so the page is
-     * selected again.
+     * Decodes one node's reply to a sessions RPC. Nodes of earlier releases always reply from the first JID and send no
+     * offset, so the requested page is selected from the reply here.
      */
     private static SessionPage decode(Peer node, byte[] reply, String after, int limit) {
         List<List<String>> rows = TextRows.decode(reply);

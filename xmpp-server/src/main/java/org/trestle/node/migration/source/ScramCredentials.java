@@ -19,7 +19,10 @@ public final class ScramCredentials {
         return new ScramKey(hash, salt, (int) Math.min(iterations, Integer.MAX_VALUE), storedKey, serverKey);
     }
 
-    /** Decodes values in Base64. Some versions of ejabberd export them encoded twice, which the length of the keys reveals. */
+    /**
+     * Decodes SCRAM credentials from Base64. Some versions of ejabberd encode them twice, so they are decoded again if
+     * the length of the stored key matches no supported hash function.
+     */
     public static ScramKey ofBase64(String salt, long iterations, String storedKey, String serverKey) {
         Base64.Decoder decoder = Base64.getMimeDecoder();
         boolean twice = hash(decoder.decode(storedKey).length) == null;

@@ -1,4 +1,7 @@
-/** What the readers of other servers' data have in common: their input files, and the sink that receives what they read. */
+/**
+ * Types shared by the importers of other XMPP servers' data: the input files, and the sink that receives the imported
+ * records.
+ */
 @NullMarked
 package org.trestle.node.migration.source;
 

@@ -29,7 +29,10 @@ public final class Xep0227Source implements ImportSource {
 
     private static final String XINCLUDE = "http://www.w3.org/2001/XInclude";
 
-    /** The server's file includes those of its hosts, which include those of their users. */
+    /**
+     * The maximum nesting of XInclude references. In an export, the server's file includes a file per host, which
+     * includes a file per user.
+     */
     private static final int MAX_INCLUDE_DEPTH = 3;
 
     private interface UserReader {
@@ -89,7 +92,10 @@ public final class Xep0227Source implements ImportSource {
                 value.apply("server-key"));
     }
 
-    /** One walk through all files. Only the first reports the elements that it skips outside of users. */
+    /**
+     * One pass over all files of the export. Unknown elements outside {@code <user>} are reported only in the first
+     * pass.
+     */
     private final class Pass {
         private final UserReader users;
         private final BiConsumer<String, String> skipped;
@@ -131,7 +137,10 @@ public final class Xep0227Source implements ImportSource {
             }
         }
 
-        /** A file from another server must not be able to name the operator's other files. */
+        /**
+         * Returns the path of the file that an XInclude element refers to. Paths outside the export's directory are
+         * rejected, so that an export cannot read the operator's other files.
+         */
         private String included(XmlFile file, Element include, int includes) throws DamagedInputException {
             String path;
             try {

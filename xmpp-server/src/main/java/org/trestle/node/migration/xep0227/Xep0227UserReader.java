@@ -43,7 +43,8 @@ final class Xep0227UserReader {
             switch (tag.namespace() + " " + tag.name()) {
                 case Xep0227Source.SCRAM + " scram-credentials" -> {}
                 case ImportElements.ROSTER + " query" -> children(item -> sink.contact(account, item));
-                // Prosody writes subscription requests without their namespace.
+                // Both namespaces are accepted, because Prosody writes subscription requests without the jabber:client
+                // namespace.
                 case Namespaces.CLIENT + " presence", Xep0227Source.NAMESPACE + " presence" ->
                     record(presence -> sink.subscriptionRequest(account, presence));
                 case "vcard-temp vCard" -> record(vCard -> sink.vCard(account, vCard));
@@ -93,7 +94,10 @@ final class Xep0227UserReader {
                 ImportElements.required(forwarded, "message", Namespaces.CLIENT));
     }
 
-    /** The block list is the part of the default privacy list that denies everything for one address (XEP-0191 5). */
+    /**
+     * Imports the block list, which consists of the items in the default privacy list that deny all communication with
+     * a JID (XEP-0191 5).
+     */
     private void privacyLists(Element query) throws ConsoleException {
         Element chosen = query.child("default", PRIVACY);
         for (Element list : query.children()) {
@@ -128,7 +132,8 @@ final class Xep0227UserReader {
                             .put(ImportElements.required(entry, "jid"), ImportElements.required(entry, "affiliation"));
                 } else if ("subscribed".equals(entry.attribute("subscription"))
                         || "subscribed".equals(entry.attribute("subscribed"))) {
-                    // Prosody uses the second attribute.
+                    // The condition above checks two attributes, because Prosody writes "subscribed" instead of
+                    // "subscription".
                     node.subscribers().add(ImportElements.required(entry, "jid"));
                 }
             }

@@ -22,7 +22,7 @@ final class XmlFile implements Closeable {
     private static final int MAX_DEPTH = 128;
     private static final int MAX_ELEMENT_CHARS = 4 << 20;
 
-    /** What each element counts for besides its text. */
+    /** The number of characters that each element adds to the measured size of a record, in addition to its text. */
     private static final int ELEMENT_OVERHEAD_CHARS = 32;
 
     private final String name;
@@ -37,7 +37,8 @@ final class XmlFile implements Closeable {
         XMLInputFactory factory = XMLInputFactory.newDefaultFactory();
         factory.setProperty(XMLInputFactory.SUPPORT_DTD, false);
         factory.setProperty(XMLInputFactory.IS_SUPPORTING_EXTERNAL_ENTITIES, false);
-        // These limits count predefined entities such as &amp; too, of which a large archive has millions.
+        // Disable the JDK's entity size limits. They also count predefined entities such as &amp;, of which a large
+        // archive has millions.
         factory.setProperty("jdk.xml.totalEntitySizeLimit", "0");
         factory.setProperty("jdk.xml.maxGeneralEntitySizeLimit", "0");
         try {

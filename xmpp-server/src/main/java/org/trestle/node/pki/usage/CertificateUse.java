@@ -39,7 +39,10 @@ public record CertificateUse(String service, String domain, String file, Details
                         .toList());
     }
 
-    /** Returns the row for an RPC reply. Each list is one column with one element per line. */
+    /**
+     * Encodes this record as a row of strings for an RPC reply. The names and the problems each take one column, joined
+     * with newlines.
+     */
     List<String> row() {
         return List.of(
                 service,
