@@ -13,12 +13,15 @@ import org.trestle.xmpp.federation.policy.FederationStore;
 public final class FederatedDomains {
     private FederatedDomains() {}
 
-    /** Returns the account domains followed by the room services, or an empty list while federation is off. */
+    /**
+     * Returns the account domains followed by the domains of their MUC services, or an empty list while federation is
+     * off.
+     */
     public static List<String> of(Tables tables, List<String> accountDomains) {
         if (new FederationStore(tables).mode() == FederationMode.OFF) {
             return List.of();
         }
-        // The domains that exist only for Jitsi Meet are not published in DNS.
+        // Exclude the guest and service account domains of Jitsi Meet, which are internal and have no DNS records.
         List<JitsiInstallation> jitsi = List.copyOf(JitsiInstallations.all(tables));
         List<String> own = accountDomains.stream()
                 .filter(domain -> jitsi.stream()

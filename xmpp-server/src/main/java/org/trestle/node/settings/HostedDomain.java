@@ -44,7 +44,10 @@ public record HostedDomain(String name, @Nullable Identity identity) {
         });
     }
 
-    /** Decodes a row. If a newer version wrote the row, its certificate is ignored. */
+    /**
+     * Decodes a row of the domains table. If a newer software version wrote the row in an unknown format, returns the
+     * domain without its certificate.
+     */
     public static HostedDomain decode(String name, byte[] value) {
         try {
             return FORMAT.read(value, in -> new HostedDomain(name, in.readBoolean() ? identity(in) : null));

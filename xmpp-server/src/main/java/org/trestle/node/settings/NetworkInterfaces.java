@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * The names of this host's network interfaces, in the order in which the legacy console calls them {@code a}, {@code b}
- * and so on.
+ * The names of this host's network interfaces, in order. For compatibility with old scripts, commands accept the letter
+ * {@code a} for the first interface, {@code b} for the second, and so on.
  */
 public record NetworkInterfaces(List<String> names) {
     public NetworkInterfaces {
@@ -34,8 +34,8 @@ public record NetworkInterfaces(List<String> names) {
     }
 
     /**
-     * Resolves a letter to an interface name. Any other word, including a one-letter interface name, is returned
-     * unchanged.
+     * Resolves a letter to an interface name: {@code a} is the first interface, {@code b} the second. The name of an
+     * existing interface, and any word that is not such a letter, is returned unchanged.
      *
      * @throws IllegalArgumentException with a message for the operator if the host has too few interfaces
      */

@@ -69,7 +69,10 @@ public final class NodeStateManager implements AutoCloseable {
         }
     }
 
-    /** Runs a step whose result no operator is waiting for. If it fails, the task has an alarm until a later run succeeds. */
+    /**
+     * Runs a step in a background task. If the step fails, an alarm is raised for {@code task} until a later run
+     * succeeds.
+     */
     public void runMonitored(String task, Step step) {
         TaskMonitor monitor = monitors.computeIfAbsent(task, name -> new TaskMonitor(name, registry));
         try {
@@ -99,8 +102,8 @@ public final class NodeStateManager implements AutoCloseable {
     }
 
     /**
-     * Saves {@code after} and applies it by running {@code newThread}. If that fails, the previous settings are restored.
-     * Must be called on the thread that serializes changes.
+     * Saves {@code after} to disk and applies it by running the given step. If the step fails, the previous settings
+     * are restored. Must be called on the thread that serializes changes.
      */
     public void saveAndApply(NodeState after, Step newThread) throws ConsoleException {
         NodeState before = state;

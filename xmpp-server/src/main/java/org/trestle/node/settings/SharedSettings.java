@@ -49,7 +49,10 @@ public final class SharedSettings {
         return tables.commit(change.build());
     }
 
-    /** Extends a change so that these domains are served. The first becomes the primary domain if there is none yet. */
+    /**
+     * Adds to {@code change} the writes that make the cluster serve these domains. The first domain becomes the primary
+     * domain if there is none yet.
+     */
     public void serve(Change.Builder change, List<String> domains) {
         for (String each : domains) {
             if (tables.get(LocalDomains.TABLE, each) == null) {
@@ -94,8 +97,8 @@ public final class SharedSettings {
     }
 
     /**
-     * Calls {@code changed} immediately, to cover changes since the caller last read, and then after each change. The
-     * callback runs on the thread that applies the log and must not block.
+     * Calls {@code changed} once immediately, so that the caller misses no earlier change, and then after each change
+     * of the settings. The callback runs on the thread that applies the Raft log and must not block.
      */
     public Subscription watch(Runnable changed) {
         Subscription domains = tables.watch(LocalDomains.TABLE, (before, after) -> changed.run());

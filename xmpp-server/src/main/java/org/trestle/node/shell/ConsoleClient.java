@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * The client behind the programs xmpp, turn, pki, user and dns. It finds the node's socket, sends the command line,
  * prints the response, and prompts for secrets on behalf of the node.
  *
- * <p>This class avoids lambdas and string concatenation with {@code +}, because linking them would add a third to the
- * run time of a command.
+ * <p>This class avoids lambdas and string concatenation with {@code +}, because the JVM links them at first use, which
+ * would make a command about a third slower.
  */
 public final class ConsoleClient {
     public static final String DEFAULT_DIRECTORY = "/var/lib/trestle";
@@ -156,7 +156,7 @@ public final class ConsoleClient {
         }
     }
 
-    /** Recognizes the same requests for help as a node does. */
+    /** Returns whether the command line asks for help, by the same rules that the node applies. */
     private boolean asksForHelp(List<String> commandLine) {
         if (commandLine.isEmpty()) {
             return program.equals("trestle");
@@ -171,7 +171,10 @@ public final class ConsoleClient {
         return word.equals("manual") || word.equals("completion");
     }
 
-    /** Handles a command that no node answered. Help works without a node and lists every command of this version. */
+    /**
+     * Handles a command when no node is reachable. A request for help is answered locally, with every command of this
+     * version; any other command fails with {@code reason}.
+     */
     private int withoutNode(List<String> commandLine, String reason) throws IOException {
         return asksForHelp(commandLine) ? withAllJars("show", commandLine, reason) : fail(reason);
     }
@@ -187,8 +190,8 @@ public final class ConsoleClient {
     }
 
     /**
-     * Returns a loader for all jars beside this program's jar. Putting them on the class path would slow down every
-     * command.
+     * Returns a class loader for all jars in the directory of this program's jar. They are not on the class path,
+     * because that would slow down the start of every command.
      */
     private static ClassLoader withAllJars() throws IOException {
         Path own = Path.of(System.getProperty("java.class.path"));
@@ -278,7 +281,7 @@ public final class ConsoleClient {
     }
 
     @SuppressWarnings(
-            "SystemConsoleNull") // The launcher sets -Djdk.console=java.base, so the console can still be null.
+            "SystemConsoleNull") // The null check of System.console() is needed: with -Djdk.console=java.base, which the launcher sets, it returns null without a terminal.
     static byte[] ask(String prompt) throws TerminalException {
         // The console reads its encoding once, when it is first created. The name of the property depends on the Java
         // version.

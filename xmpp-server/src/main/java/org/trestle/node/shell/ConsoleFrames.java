@@ -19,13 +19,19 @@ final class ConsoleFrames {
     /** The maximum size of a frame in bytes, which also limits the size of a file. */
     static final int MAX_FRAME_BYTES = 16 << 20;
 
-    /** From node to client: standard output, standard error, and the exit status in one byte. */
+    /**
+     * The frame types that carry a command's results to the client: {@code OUT} for standard output, {@code ERR} for
+     * standard error, and {@code EXIT} for the one-byte exit status.
+     */
     static final byte OUT = 'o';
 
     static final byte ERR = 'e';
     static final byte EXIT = 'x';
 
-    /** From node to client: read a file (by name), or prompt for a line without echo. */
+    /**
+     * Requests from node to client: {@code READ} asks for the content of a named file, and {@code ASK} prompts for a
+     * line without echo.
+     */
     static final byte READ = 'r';
 
     static final byte ASK = 'a';
@@ -37,15 +43,19 @@ final class ConsoleFrames {
     static final byte LIST = 'l';
 
     /**
-     * From node to client: create a file (name, and whether it may replace one), append content (not answered), and
-     * finish it.
+     * The frame types with which the node writes a file on the client's side. {@code CREATE} carries the name and
+     * whether an existing file may be replaced, {@code CONTENT} appends data and gets no reply, and {@code FINISH}
+     * completes the file.
      */
     static final byte CREATE = 'c';
 
     static final byte CONTENT = 'w';
     static final byte FINISH = 'f';
 
-    /** From client to node: the command, the requested data, or the reason why the data is unavailable. */
+    /**
+     * The frame types from client to node: {@code COMMAND} carries the command line, {@code ANSWER} the data that the
+     * node requested, and {@code REFUSAL} the reason why that data is unavailable.
+     */
     static final byte COMMAND = 'C';
 
     static final byte ANSWER = 'A';

@@ -44,7 +44,8 @@ public final class ConsoleServer implements AutoCloseable {
     private static final long IDLE_SECONDS = 60;
 
     /**
-     * The number of additional threads that refuse commands beyond the limit. Further connections are simply closed.
+     * The number of extra threads that send an error message to clients when too many commands are running. If these
+     * threads are busy too, a new connection is closed without a message.
      */
     private static final int REFUSAL_THREADS = 4;
 
@@ -123,7 +124,10 @@ public final class ConsoleServer implements AutoCloseable {
         }
     }
 
-    /** Releases the spare file descriptor for the pending connection, and returns whether there was one. */
+    /**
+     * Closes the file descriptor that is held in reserve, so that a pending connection can be accepted. Returns false
+     * if none was held.
+     */
     private boolean releaseSpareDescriptor() {
         try {
             return reserve.release();
@@ -159,7 +163,8 @@ public final class ConsoleServer implements AutoCloseable {
         } catch (IOException failure) {
             log.debug("console: the client disconnected before the command ended: {}", failure.getMessage());
         } catch (RuntimeException unexpected) {
-            // This is the last handler on the thread. The command fails, and the console keeps running.
+            // Log an unexpected exception here, at the top of the thread. Only this command fails; the console keeps
+            // running.
             log.error("console: a command failed unexpectedly", unexpected);
         } finally {
             open.remove(channel);

@@ -45,7 +45,7 @@ final class OperatorFileWriter {
         }
         Path temporary = target.resolveSibling(target.getFileName().toString().concat(UNFINISHED));
         try {
-            Files.deleteIfExists(temporary); // An interrupted command may have left the temporary file behind.
+            Files.deleteIfExists(temporary); // Any existing temporary file was deleted above, because an interrupted command may have left one behind.
             return new OperatorFileWriter(
                     name,
                     target,
@@ -68,8 +68,8 @@ final class OperatorFileWriter {
     }
 
     /**
-     * Appends content to the file. A failure is reported by {@link #finish}, because the node does not wait for a
-     * response to each part.
+     * Appends content to the file. A write failure is reported later by {@link #finish}, because the node sends the
+     * content without waiting for replies.
      */
     void write(ByteBuffer part) {
         try {

@@ -50,7 +50,10 @@ final class OperatorFiles {
         return content;
     }
 
-    /** Encodes the names in a directory, each followed by a zero byte. The answer for anything but a directory is one slash. */
+    /**
+     * Lists a directory as a sequence of names, each followed by a zero byte. Returns a single slash if {@code name} is
+     * not a directory.
+     */
     static byte[] list(String name) throws TerminalException {
         Path path = Utf8Input.path(name);
         if (!Files.isDirectory(path)) {

@@ -10,9 +10,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Checks that a node responds before a command is sent to it. The socket of a frozen node still accepts data, and the
- * node would execute the command when it continues. The probe therefore opens a connection that sends nothing, which a
- * running node closes immediately.
+ * Checks that a node responds before a command is sent to it. A paused node's socket would accept the command, and the
+ * node would execute it late, after it resumes. The probe opens a connection and sends nothing; a running node closes
+ * that connection immediately.
  */
 public final class ResponsivenessProbe extends Thread {
     /**
@@ -30,8 +30,8 @@ public final class ResponsivenessProbe extends Thread {
     }
 
     /**
-     * Returns false if a node owns the data directory and does not respond. If there is no node, the caller's own
-     * connection attempt reports the reason.
+     * Returns false only if a node is running in the data directory but does not respond. Returns true if there is no
+     * node, so that the caller's own connection attempt reports that error.
      */
     public static boolean responds(Path directory) {
         ResponsivenessProbe probe = new ResponsivenessProbe(directory.resolve(ConsoleClient.SOCKET));
@@ -51,7 +51,7 @@ public final class ResponsivenessProbe extends Thread {
         try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
             channel.connect(UnixDomainSocketAddress.of(socket));
             channel.shutdownOutput();
-            channel.read(ByteBuffer.allocate(1)); // A running node closes the connection.
+            channel.read(ByteBuffer.allocate(1)); // The read above returns as soon as a responsive node closes the connection.
         } catch (IOException failure) {
             return;
         }

@@ -5,9 +5,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * Builds the command that starts a node. A node installed from the package must be started through its service, with
- * its own configuration and user. If another user runs a node in its data directory, the files left there keep the
- * service from starting.
+ * Builds the shell command that error messages suggest for starting a node. For a packaged installation, it starts the
+ * service, which has its own configuration and user. Running the node as another user would leave files in the data
+ * directory that keep the service from starting.
  */
 public final class StartCommand {
     /** The configuration file of a node that was installed from the package. */
@@ -41,8 +41,9 @@ public final class StartCommand {
     }
 
     /**
-     * Returns the prefix that runs a command as the owner. None is needed if the owner is the current user, or is root:
-     * a volume may belong to root and be writable by a group, and no node needs to run as root.
+     * Returns the {@code runuser} prefix that runs a command as the data directory's owner, or an empty string if that
+     * is the current user. The prefix is also empty for root: a node never needs to run as root, and a volume that root
+     * owns may be writable by a group.
      */
     private static String as(String owner, String currentUser) {
         return owner.equals(currentUser) || owner.equals("root")

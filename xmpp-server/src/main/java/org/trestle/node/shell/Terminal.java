@@ -31,7 +31,7 @@ public interface Terminal {
      */
     byte[] file(String name) throws IOException, ConsoleException;
 
-    /** Returns the absolute path of what {@link #file} reads if the file is on the node's host, and null otherwise. */
+    /** Returns the absolute path of the named file if the file is on the node's host, and null otherwise. */
     default @Nullable String localPath(String name) {
         return null;
     }

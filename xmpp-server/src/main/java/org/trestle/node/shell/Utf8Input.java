@@ -25,7 +25,7 @@ public final class Utf8Input {
     public static List<String> words(String[] decoded) throws IOException {
         List<String> words = new ArrayList<>(List.of(decoded));
         List<byte[]> typed = UTF_8 ? List.of() : entries("/proc/self/cmdline");
-        // This is the number of entries before the arguments: the executable and the JVM options.
+        // Count the command-line entries that precede the program's arguments: the executable and the JVM options.
         int before = typed.size() - decoded.length;
         for (int i = 0; i < decoded.length && before > 0; i++) {
             words.set(i, new String(typed.get(before + i), StandardCharsets.UTF_8));

@@ -22,16 +22,20 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.net.Admission;
 
 /**
- * One client's connection to the proxy. It sends what it reads to its partner, with one piece in flight, and stops reading
- * while the next piece is full. When the client closes, the stream ends after the partner has all of its bytes. A stream that
- * fails is reset, so that the receiver cannot take it for a complete file. Confined to the connection's event loop.
+ * One client's connection to the SOCKS5 proxy. It forwards the client's bytes to the connection of the other party (the
+ * partner), one chunk at a time, and stops reading while a full chunk is waiting. When the client closes, the stream
+ * ends once the partner has received all bytes. A failed stream is closed with a TCP reset, so that the receiver cannot
+ * mistake it for a complete file. Confined to the connection's event loop.
  */
 final class ProxyConnection extends ChannelInboundHandlerAdapter {
     static final Duration ACTIVATION_TIMEOUT = Duration.ofSeconds(60);
     static final Duration IDLE_TIMEOUT = Duration.ofMinutes(5);
     static final int PIECE_BYTES = 64 * 1024;
 
-    /** The interval of the checks for timeouts and for a lost partner. It is below the timeout of an RPC. */
+    /**
+     * How often a connection checks its timeouts and whether the other party's connection still exists. The interval is
+     * shorter than the RPC timeout.
+     */
     private static final Duration TICK = Duration.ofSeconds(5);
 
     private static final Logger LOG = LoggerFactory.getLogger(ProxyConnection.class);
@@ -47,7 +51,7 @@ final class ProxyConnection extends ChannelInboundHandlerAdapter {
     private ProxyMessage.@Nullable Pairing pairing;
     private Timers.@Nullable Timer timer;
 
-    /** The partner's next bytes, which wait until the client has read the previous ones. */
+    /** The next chunk from the other party, held until the previous chunk has been written to this client. */
     private @Nullable Waiting waiting;
 
     private ChannelFuture lastWrite;
@@ -58,7 +62,7 @@ final class ProxyConnection extends ChannelInboundHandlerAdapter {
     /** Whether the client has closed its connection in an orderly way. Its last bytes may still be in flight. */
     private boolean inputEnded;
 
-    /** Whether the partner has ended the stream. */
+    /** Whether the other party has signalled the end of its data, so that nothing more is sent to this client. */
     private boolean outputEnded;
 
     private boolean failed;
@@ -80,18 +84,24 @@ final class ProxyConnection extends ChannelInboundHandlerAdapter {
         return id;
     }
 
-    /** Makes the connection available for activation, and returns false if the hash already has two connections. */
+    /**
+     * Registers this connection under the hash from its SOCKS5 request, so that an XEP-0065 activation can find it.
+     * Returns false if two connections already have this hash.
+     */
     boolean register(String presented) {
         if (proxy.addPending(presented, this)) {
             hash = presented;
             ticket.progress();
-            // When a client closes, all that the kernel has buffered is read at once, regardless of backpressure.
+            // Limit the kernel's receive buffer. When a client closes, that whole buffer is read into memory at once,
+            // regardless of backpressure.
             channel.config().setOption(ChannelOption.SO_RCVBUF, RECEIVE_BUFFER_BYTES);
         }
         return hash != null;
     }
 
-    /** Handles a request from the partner or from the activating node. Thread-safe. */
+    /**
+     * Handles a request from the other party's connection, or from the node that activates the bytestream. Thread-safe.
+     */
     CompletionStage<ProxyMessage.Reply> receive(ProxyMessage message) {
         return CompletableFuture.supplyAsync(() -> handle(message), channel.eventLoop())
                 .thenCompose(reply -> reply);
@@ -167,7 +177,10 @@ final class ProxyConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Closes only the output, because closing a socket with unread input would discard what it has not yet sent. */
+    /**
+     * Shuts down the socket's output after the last write. A full close could discard unsent data if the socket still
+     * has unread input.
+     */
     private void endOutput() {
         outputEnded = true;
         lastWrite.addListener(written -> ((DuplexChannel) channel).shutdownOutput());
@@ -276,7 +289,8 @@ final class ProxyConnection extends ChannelInboundHandlerAdapter {
         ProxyMessage.Pairing paired = pairing;
         if (paired != null) {
             proxy.discharge(paired.account());
-            // If this request is lost, the partner's next check or its idle timeout ends it.
+            // Tell the other party's connection to reset. If this message is lost, that connection closes at its next
+            // periodic check or idle timeout.
             if (failed) {
                 proxy.send(paired.partner(), ProxyMessage.Kind.RESET, NOTHING);
             }

@@ -13,22 +13,28 @@ record ProxyMessage(Kind kind, long connection, byte[] payload) {
 
     /** The kinds of requests. Their names are sent between nodes. */
     enum Kind {
-        /** Joins the connection to its partner. The payload is an encoded {@link Pairing}. */
+        /** Pairs the connection with the other party's connection. The payload is an encoded {@link Pairing}. */
         PAIR,
         /** Starts relaying, after both connections are paired. */
         START,
-        /** Carries bytes from the partner. Without bytes, it checks that the connection still exists. */
+        /**
+         * Carries bytes from the other party's connection. An empty payload only checks that the receiving connection
+         * still exists.
+         */
         DATA,
-        /** The partner has sent all its bytes. */
+        /** The other party of the bytestream has sent all its bytes. */
         END,
-        /** The partner has failed. */
+        /** The other party's connection has failed, so the receiving connection must be reset. */
         RESET
     }
 
     /** The responses. Their names are sent between nodes. */
     enum Reply {
         OK,
-        /** The client has not yet read the previous bytes, so these were not accepted. The sender repeats them. */
+        /**
+         * The data was not accepted, because the receiving client has not yet read the previous chunk. The sender
+         * retries.
+         */
         BUSY,
         /** The connection does not exist, or is not in the right state. */
         GONE,
@@ -39,7 +45,7 @@ record ProxyMessage(Kind kind, long connection, byte[] payload) {
     /** Identifies a connection in the cluster. */
     record Address(NodeId node, long connection) {}
 
-    /** The partner of a connection, and the account that has activated the stream. */
+    /** The address of the other party's connection, and the account that activated the bytestream. */
     record Pairing(Address partner, String account) {
         byte[] encode() {
             return FORMAT.write(out -> {

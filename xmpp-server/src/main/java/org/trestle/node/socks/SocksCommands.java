@@ -16,7 +16,7 @@ import org.trestle.node.console.Schema;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.FileServices;
 
-/** The {@code xmpp socks} commands. As a capability, it also stops the proxy. */
+/** The {@code xmpp socks} commands. This class also stops the SOCKS5 proxy when the node shuts down. */
 public final class SocksCommands implements Capability {
     private static final int DEFAULT_PORT = 443;
 

@@ -38,7 +38,10 @@ final class SocksHandshake extends ByteToMessageDecoder {
     private boolean greeted;
     private boolean refused;
 
-    /** @param register receives the hash in lower case, and returns whether the connection may wait for its activation */
+    /**
+     * @param register receives the hash from the CONNECT request in lower case, and returns whether the connection is
+     *     accepted
+     */
     SocksHandshake(Predicate<String> register) {
         this.register = register;
     }

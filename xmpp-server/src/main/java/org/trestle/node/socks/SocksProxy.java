@@ -33,14 +33,17 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaErrorException;
 
 /**
- * Accepts SOCKS5 connections, and joins the two that have presented the same hash. The two parties and the activation may
- * reach three different nodes, so an activation asks all nodes for the connections, and the bytes cross in bulk RPCs.
- * Thread-safe.
+ * The SOCKS5 proxy (XEP-0065). It accepts connections and pairs the two that present the same hash. The two clients and
+ * the activation request may reach three different nodes, so activation queries all nodes for the connections, and data
+ * travels between nodes in RPCs. Thread-safe.
  */
 public final class SocksProxy implements PortService, FileServices.Bytestreams, AutoCloseable {
     static final int MAX_PENDING_PER_ADDRESS = 32;
 
-    /** The limit for the connections on one node that one account has activated. A stream has two connections. */
+    /**
+     * The maximum number of proxy connections on one node for the bytestreams that one account has activated. Each
+     * bytestream has two connections.
+     */
     static final int MAX_CONNECTIONS_PER_ACCOUNT = 32;
 
     private static final String FIND = "socks-find";
@@ -63,7 +66,10 @@ public final class SocksProxy implements PortService, FileServices.Bytestreams, 
 
     /** Supplies the address to advertise while none is configured. */
     public interface DefaultAddress {
-        /** Returns null if this node has no HTTPS port. {@code outside} is true for a client of an edge. */
+        /**
+         * Returns the proxy address to advertise, or null if this node has no HTTPS port. {@code outside} is true for a
+         * client that is connected through an edge proxy.
+         */
         FileServices.@Nullable StreamHost get(boolean outside);
     }
 
@@ -213,7 +219,7 @@ public final class SocksProxy implements PortService, FileServices.Bytestreams, 
                 : connection.receive(message);
     }
 
-    /** Sends a request to a connection on any node. A node that cannot be reached counts as a connection that is gone. */
+    /** Sends a request to a proxy connection on any node. If that node is unreachable, the reply is {@code GONE}. */
     CompletionStage<ProxyMessage.Reply> send(ProxyMessage.Address to, ProxyMessage.Kind kind, byte[] payload) {
         ProxyMessage message = new ProxyMessage(kind, to.connection(), payload);
         return to.node().equals(cluster.self())

@@ -35,7 +35,12 @@ public final class BridgeConfigWriter {
         query.register(SUBJECT, () -> List.of(List.of(String.valueOf(listen.port()), fingerprint.get())));
     }
 
-    /** @param onThisHost whether the bridge can reach this node over loopback, where it needs no certificate */
+    /**
+     * Returns the text of the bridge's configuration file.
+     *
+     * @param onThisHost whether the bridge runs on this host and can reach this node over loopback, where it needs no
+     *     certificate
+     */
     String text(CallBridge bridge, String domain, boolean onThisHost, Request request) throws ConsoleException {
         ClusterStatus status = cluster.status();
         ClusterQuery.Replies replies = Await.done(query.query(SUBJECT), QUERY_TIMEOUT);

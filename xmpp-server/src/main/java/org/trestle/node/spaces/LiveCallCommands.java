@@ -129,7 +129,7 @@ public final class LiveCallCommands implements Capability {
         return Confirmation.of("the call in " + view(call).name() + " has ended");
     }
 
-    /** The argument is the ID of a call, or identifies its space. */
+    /** Returns the live call that the command's argument names, either by the call's ID or by its space. */
     private LiveCall resolve(Request request) throws ConsoleException {
         LiveCall call = services.calls().find(request.argument(0));
         if (call != null) {

@@ -15,7 +15,10 @@ import org.trestle.xmpp.feature.calls.space.SpaceStore;
 
 /** Raises an alarm when spaces exist but no call bridge can host them, and publishes the metrics of calls. Thread-safe. */
 public final class SpaceAlarms implements AlarmTracker.Source {
-    /** A bridge that restarts, or that connects after this node has started, raises no alarm within this time. */
+    /**
+     * How long spaces may be without a call bridge before the alarm is raised. This gives a bridge time to restart, or
+     * to connect after this node starts.
+     */
     static final Duration GRACE = Duration.ofSeconds(30);
 
     private final Cluster cluster;
@@ -43,7 +46,8 @@ public final class SpaceAlarms implements AlarmTracker.Source {
     @Override
     public List<Alarm> now() {
         Instant now = clock.instant();
-        // Without a quorum, the directory is out of date and another alarm names the cause.
+        // Raise no alarm while this node is not serving: without a quorum its list of bridges is stale, and a separate
+        // alarm reports that.
         if (!cluster.serving() || spaces.isEmpty() || !calls.hosts().available().isEmpty()) {
             lastHealthy = now;
         }

@@ -194,7 +194,10 @@ public final class SpaceCommands implements Capability {
         return new SpacePage(page, offset, matches.size(), offset > 0 || !search.isEmpty());
     }
 
-    /** Secrets are not searched, because a read-only account could otherwise guess them. */
+    /**
+     * Returns whether the space's name, call ID, URI or owner contains the search text. The passcode and link secret
+     * are not searched, because a read-only account could otherwise guess them.
+     */
     private static boolean matches(Space space, String search) {
         return Stream.of(SpaceField.NAME, SpaceField.CALL_ID, SpaceField.URI, SpaceField.OWNER_JID)
                 .map(space::get)

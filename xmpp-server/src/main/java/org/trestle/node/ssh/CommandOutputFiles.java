@@ -18,8 +18,8 @@ import org.trestle.node.shell.NewFile;
 import org.trestle.node.shell.Terminal;
 
 /**
- * Stores the files that one command writes, such as a backup, in the file area, because a command cannot write to the
- * disk of an SSH client. Closing it deletes the files that the command did not finish.
+ * Stores a command's output files, such as a backup, in the node's SFTP directory, because a command cannot write to
+ * the disk of an SSH client. Closing it deletes the files that the command did not finish.
  */
 final class CommandOutputFiles implements PkiDirectoryTerminal.FileCreator, AutoCloseable {
     /**
@@ -81,8 +81,8 @@ final class CommandOutputFiles implements PkiDirectoryTerminal.FileCreator, Auto
         private final FileChannel channel;
 
         /**
-         * The first write failure. {@link #finish} reports it, because callers interpret an {@link IOException} as a
-         * disconnected operator.
+         * The first write failure. It is saved for {@link #finish} to report, because callers would take an
+         * {@link IOException} from a write to mean that the operator has disconnected.
          */
         private @Nullable IOException failure;
 

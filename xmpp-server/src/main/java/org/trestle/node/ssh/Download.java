@@ -4,7 +4,10 @@ import java.nio.ByteBuffer;
 import java.nio.channels.NonWritableChannelException;
 import java.nio.channels.SeekableByteChannel;
 
-/** A read-only channel over content that has been checked, so that a later change of the file cannot affect it. */
+/**
+ * A read-only channel over an in-memory copy of a file that was approved for download. Later changes to the file cannot
+ * alter what is sent.
+ */
 final class Download implements SeekableByteChannel {
     private final byte[] content;
     private long position;

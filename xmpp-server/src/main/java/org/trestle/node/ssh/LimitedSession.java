@@ -7,8 +7,8 @@ import org.apache.sshd.server.session.ServerSessionImpl;
 import org.apache.sshd.server.session.SessionFactory;
 
 /**
- * An SSH session that accepts only a limited amount of input before the login. The library queues its replies without a limit, so
- * this also bounds what a peer that does not read can make it buffer.
+ * An SSH session that accepts only a limited amount of input before authentication. This also bounds the replies that
+ * the SSH library queues, without any limit of its own, for a peer that never reads them.
  */
 final class LimitedSession extends ServerSessionImpl {
     /** The input limit before the login, which is enough for a key exchange and ten attempts with large keys. */

@@ -30,7 +30,7 @@ final class LineWrapper {
         String rest = line;
         while (rest.length() > width) {
             int space = rest.lastIndexOf(' ', width);
-            if (space <= indent.length()) { // The terminal wraps a word that is too long.
+            if (space <= indent.length()) { // The word is longer than the line, so stop here and let the terminal wrap it.
                 break;
             }
             to.append(rest.substring(0, space).stripTrailing()).append('\n');
@@ -39,7 +39,10 @@ final class LineWrapper {
         to.append(rest);
     }
 
-    /** Returns the position of the last table column, or of the value after a label. */
+    /**
+     * Returns the indentation for the continuation lines of {@code line}: the start of the value after a label, or else
+     * the start of the last table column.
+     */
     private static int column(String line, int width) {
         int gap = line.lastIndexOf("  ", width - MIN_COLUMN_WIDTH);
         int label = line.indexOf(" : ");

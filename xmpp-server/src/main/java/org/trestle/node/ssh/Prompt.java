@@ -45,8 +45,8 @@ final class Prompt {
         }
 
         /**
-         * Returns whether a line may contain a secret. A line that matches no command is treated as secret if it has
-         * enough words to reach the secret argument of any command.
+         * Returns whether a typed line may contain a secret. A line that matches no command may be mistyped, so it
+         * counts as secret if it has as many words as some command needs to reach its secret argument.
          */
         boolean isSecret(List<String> typed) {
             CommandMatcher commands = new CommandMatcher(verbs);

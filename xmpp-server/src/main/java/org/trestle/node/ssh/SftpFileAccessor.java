@@ -39,12 +39,14 @@ import org.trestle.node.pki.PkiDirectory;
 import org.trestle.node.pki.PkiException;
 
 /**
- * Exposes the file area over SFTP as a single directory. Only administrators can write. Only certificates,
- * certificate requests and the output of commands can be downloaded, because other files may contain keys or passwords.
- * An uploaded file becomes visible when it is complete.
+ * Exposes the node's {@code pki} directory over SFTP, without subdirectories. Only administrators can write. Only
+ * certificates, certificate requests and the output of commands can be downloaded, because other files may contain keys
+ * or passwords. An uploaded file becomes visible when it is complete.
  */
 final class SftpFileAccessor implements SftpFileSystemAccessor, SftpEventListener {
-    /** Set when the client closes a file. A file that it left open is incomplete. */
+    /**
+     * Marks a file that the client closed explicitly. An upload without this mark was interrupted and is incomplete.
+     */
     private static final AttributeKey<Boolean> CLOSED_BY_CLIENT = new AttributeKey<>();
 
     private final PkiDirectory files;
@@ -103,9 +105,9 @@ final class SftpFileAccessor implements SftpFileSystemAccessor, SftpEventListene
                 return download(client, name);
             }
             requireWriteAccess(client, file);
-            // An upload always starts with an empty file, so appending is refused. OpenSSH's scp does not ask for
-            // truncation, but sets the file's length at the end. That request arrives here without a handle, and has no
-            // effect.
+            // Refuse to append to an existing file, because an upload always starts empty. Requests without a handle
+            // (opened == null) are let through and have no effect: OpenSSH's scp sends one to set the file's length
+            // after an upload.
             if (opened != null
                     && files.has(name)
                     && (opened.isOpenAppend() || options.contains(StandardOpenOption.APPEND))) {

@@ -22,8 +22,9 @@ import org.trestle.auth.attempts.AddressKey;
 import org.trestle.xmpp.stream.LoginListener;
 
 /**
- * Limits the SSH connections and their channels. At a limit, the address or account that holds the most loses a
- * connection, so that neither unauthenticated peers nor the idle sessions of an account can lock operators out.
+ * Limits the SSH connections and their channels. When a limit is reached, it closes a connection of the address or
+ * account that uses the largest share. Unauthenticated peers or one account's idle sessions therefore cannot lock
+ * operators out.
  */
 final class SshConnectionLimiter implements SessionListener, ChannelListener {
     private static final Logger log = LoggerFactory.getLogger(SshConnectionLimiter.class);
@@ -85,10 +86,11 @@ final class SshConnectionLimiter implements SessionListener, ChannelListener {
     }
 
     /**
-     * Closes one connection of the address or account that holds the most units of a limited resource.
+     * Closes one connection of the address or account that uses the largest share of a limited resource, such as
+     * connections or channels.
      *
-     * @param holders the connections, oldest first; each appears once for every unit that it holds
-     * @param preference orders the connections of owners with equal shares; the first one is closed
+     * @param holders the connections, oldest first; each appears once for every unit of the resource that it uses
+     * @param preference breaks ties between connections; the first in this order is closed
      */
     private void evictFromLargestShare(
             List<Session> holders, Session spared, Function<Session, String> owner, Comparator<Session> preference) {

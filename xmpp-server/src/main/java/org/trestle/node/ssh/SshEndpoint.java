@@ -34,7 +34,7 @@ final class SshEndpoint implements AutoCloseable {
     private static final int MAX_AUTH_ATTEMPTS = 10;
 
     private static final Duration LOGIN_TIMEOUT = Duration.ofSeconds(60);
-    /** The idle timeout, which allows for a pause but closes an abandoned session. */
+    /** How long an SSH session may be idle before it is closed as abandoned. */
     static final Duration IDLE_TIMEOUT = Duration.ofMinutes(30);
 
     private static final int MAX_CHANNELS = 8;

@@ -7,8 +7,8 @@ import org.trestle.node.shell.ConsoleException;
 /** The SSH port, its state and the host key of this node. Thread-safe. */
 public final class SshPortState {
     static {
-        // This must run before the SSH library loads, which would otherwise register Bouncy Castle as a provider for
-        // the whole process.
+        // Keep the SSH library from registering Bouncy Castle as a provider for the whole JVM. The property must be set
+        // before the library loads.
         System.setProperty("org.apache.sshd.security.provider.BC.useNamed", "false");
     }
 

@@ -119,7 +119,7 @@ public final class SshService implements Capability {
     private void update() {
         boolean wanted = callers.any();
         if (!wanted && !dependencies.cluster().serving()) {
-            return; // The port is left as it is, because a joining node has not received the cluster's accounts yet.
+            return; // Do not close the port while this node is not serving: it may be joining a cluster and not have received the accounts yet.
         }
         if (!wanted) {
             monitor.succeeded();

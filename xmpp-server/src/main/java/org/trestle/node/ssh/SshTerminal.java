@@ -42,7 +42,8 @@ final class SshTerminal implements Terminal, Closeable {
     }
 
     /**
-     * Maps the terminal type to one that JLine has built in, because JLine would run an external program for others.
+     * Maps the client's terminal type to one of JLine's built-in types. For any other type, JLine would run an external
+     * program.
      */
     private static String type(Environment environment) {
         String type = environment.getEnv().getOrDefault(Environment.ENV_TERM, "dumb");
