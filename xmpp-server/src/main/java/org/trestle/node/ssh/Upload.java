@@ -12,7 +12,10 @@ import java.nio.file.StandardOpenOption;
 import org.trestle.node.pki.PkiDirectory;
 import org.trestle.node.pki.PkiException;
 
-/** An upload to the file area. It is written to a temporary file, which is deleted if the upload is not completed. */
+/**
+ * A file that is being uploaded over SFTP. It is written to a temporary file, which is deleted if the upload is not
+ * completed.
+ */
 final class Upload implements SeekableByteChannel {
     /** The maximum file size, the same as on the local console. */
     private static final int MAX_FILE_BYTES = 16 << 20;
@@ -37,7 +40,10 @@ final class Upload implements SeekableByteChannel {
         this.channel = FileChannel.open(temporaryFile, StandardOpenOption.READ, StandardOpenOption.WRITE);
     }
 
-    /** Moves the upload into place, unless a write has failed or the client has left gaps, as a resumed upload does. */
+    /**
+     * Renames the temporary file to its final name. Fails if a write has failed, or if the client left gaps in the
+     * file, as a resumed upload does.
+     */
     void commit() throws IOException {
         if (failed || writtenBytes < channel.size()) {
             throw new AccessDeniedException(name, null, "only complete files can be uploaded");
@@ -49,7 +55,7 @@ final class Upload implements SeekableByteChannel {
     @Override
     public int write(ByteBuffer source) throws IOException {
         boolean failedBefore = failed;
-        failed = true; // The upload counts as failed until this write has succeeded.
+        failed = true; // The "failed" flag was set above, so that any exception below leaves the upload marked as failed.
         if (channel.position() + source.remaining() > MAX_FILE_BYTES) {
             throw new FileSystemException(name, null, "the maximum file size is 16 MiB");
         }

@@ -34,10 +34,9 @@ final class ArchivePager {
         ArchivePage page = StoreBackup.await(store.query(
                         query.pageAfter(previous == null ? null : previous.id()).build())
                 .exceptionallyCompose(failure ->
-                        // The previous record has been deleted, so its time is all that is left of the position.
-                        // Records
-                        // with that time may be read twice, which is harmless because importing an ID again replaces
-                        // it.
+                        // If the last record of the previous page has been deleted, its ID cannot be used for paging,
+                        // so continue from its timestamp. Records with that timestamp may be read twice. That is
+                        // harmless, because importing a record again replaces it.
                         previous != null
                                         && Failures.cause(failure) instanceof StoreException known
                                         && known.reason() == StoreException.Reason.NOT_FOUND

@@ -16,14 +16,20 @@ import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.store.replica.ReplicatedStore;
 
-/** Keeps a member in the cluster while the others still need its copy of the store or of an uploaded file. */
+/**
+ * Wraps {@link Membership}, and refuses to remove a member while the other members still need to copy message archives
+ * or uploaded files from it.
+ */
 public final class GuardedMembership implements Membership {
     private final Membership membership;
     private final Cluster cluster;
     private final ReplicatedStore store;
     private final ToLongFunction<NodeId> soleCopies;
 
-    /** @param soleCopies counts the uploaded files that only this member has, and that others can still copy from it */
+    /**
+     * @param soleCopies returns the number of uploaded files that only the given member holds; 0 if no other member
+     *     could copy them now
+     */
     public GuardedMembership(
             Membership membership, Cluster cluster, ReplicatedStore store, ToLongFunction<NodeId> soleCopies) {
         this.soleCopies = soleCopies;
@@ -45,8 +51,9 @@ public final class GuardedMembership implements Membership {
     }
 
     /**
-     * Fails if the members that remain are catching up and too few of them have a complete copy. Force overrides this,
-     * except when the leaving member has the only complete copy, because waiting then avoids the loss.
+     * Checks that a member can leave without endangering stored data. Fails if it holds the only copy of an uploaded
+     * file, or if too few remaining members have finished copying the store. {@code force} overrides the check, unless
+     * the leaving member has the only complete copy of the store: waiting for the others then avoids the loss.
      */
     CompletionStage<Void> check(NodeId leaving, boolean force, Consumer<String> progress) {
         long files = soleCopies.applyAsLong(leaving);

@@ -13,13 +13,13 @@ import org.trestle.store.replica.ReplicatedStore;
 import org.trestle.store.replica.StoreHealth;
 
 /**
- * The condition of one member's copy of the store.
+ * The health of one member's replica of the store of archives and profiles.
  *
  * @param health null if the member did not answer
  */
 record MemberStore(NodeId id, String name, @Nullable StoreHealth health) {
 
-    /** Asks all members that are up. Never fails. */
+    /** Queries every member that is up for the health of its store. The returned stage never fails. */
     static CompletionStage<List<MemberStore>> survey(Cluster cluster, ReplicatedStore store) {
         List<ClusterStatus.Peer> peers = cluster.status().peers();
         List<CompletableFuture<MemberStore>> answers = new ArrayList<>();

@@ -30,17 +30,25 @@ import org.trestle.store.postgres.PostgresLocation;
 import org.trestle.store.postgres.PostgresSettings;
 import org.trestle.store.postgres.PostgresTier;
 
-/** The {@code xmpp store postgres} commands, and the doctor's check of the database. */
+/**
+ * The {@code xmpp store postgres} commands, and the check of the PostgreSQL database that {@code trestle doctor} runs.
+ */
 public final class PostgresCommands implements Capability {
     private static final int MAX_KEEP_DAYS = 36_500;
 
-    /** A larger backlog is reported. The load of a few seconds stays below it. */
+    /**
+     * The number of writes not yet copied to PostgreSQL above which a warning is reported. A few seconds of traffic
+     * stay below this number.
+     */
     private static final long BACKLOG_WARNING = 100_000;
 
     private static final String REMEDY =
             "check the database; \"xmpp store postgres enable\" replaces the URL and the password";
 
-    /** Without settings, all other components are null. With them, either {@code usage} or {@code problem} is set. */
+    /**
+     * The status of the PostgreSQL database. If none is configured, all components are null. Otherwise {@code settings}
+     * is set, together with either {@code usage} or {@code problem}.
+     */
     private record Status(
             @Nullable PostgresSettings settings,
             @Nullable Instant evictedBefore,

@@ -8,9 +8,15 @@ import org.trestle.store.replica.ReplicatedStore;
 import org.trestle.store.replica.StoreHealth;
 import org.trestle.store.replica.StoreLimits;
 
-/** Raises alarms when this node's copy of the store has failed, cannot be completed, or is running out of room. */
+/**
+ * Raises alarms when this node's replica of the store has failed, lacks records that no reachable member can supply, or
+ * is running out of space.
+ */
 public final class StoreAlarms implements AlarmTracker.Source {
-    /** The alarm for the total limit is raised at this share of it, before anything is refused. */
+    /**
+     * The fraction of the store's total size limit at which an alarm is raised, so that the operator is warned before
+     * writes are refused.
+     */
     private static final double WARNING_SHARE = 0.9;
 
     private final String node;
@@ -29,7 +35,11 @@ public final class StoreAlarms implements AlarmTracker.Source {
                 : of(node, store.health(), store.limits(), store.isStalled());
     }
 
-    /** @param stalled whether no reachable node can supply what the copy lacks */
+    /**
+     * Returns the alarms for a store in the given state of health.
+     *
+     * @param stalled whether this node's replica lacks records that no reachable node can supply
+     */
     static List<Alarm> of(String node, StoreHealth health, StoreLimits limits, boolean stalled) {
         List<Alarm> alarms = new ArrayList<>();
         String lastResort =

@@ -24,9 +24,9 @@ import org.trestle.store.codec.StoreEncoder;
 import org.trestle.store.replica.ReplicatedStore;
 
 /**
- * The store's section of a backup. It holds the operations that recreate the content, and is read with ordinary queries
- * while clients keep writing. Restored records keep their IDs as imported IDs. New IDs come from the new cluster's key
- * or from later positions, so none is ever used twice.
+ * The section of a backup that holds the message archives and profiles, as a list of operations that recreate them. The
+ * store is read with ordinary queries while clients keep writing. Restored records keep their IDs. These never collide
+ * with new IDs, which derive from the new cluster's key or from later positions in the store.
  */
 public final class StoreBackup implements BackupSection {
     private static final int NAMES_PER_READ = 1_000;
@@ -78,7 +78,10 @@ public final class StoreBackup implements BackupSection {
         return await(store.archivesAfter(after, NAMES_PER_READ));
     }
 
-    /** Saves an owner's records, which the quota keeps small, in the order in which they were written. */
+    /**
+     * Writes an owner's key-value records to the backup in their original write order. They are sorted in memory, which
+     * is safe because the quota limits their size.
+     */
     private void saveKeyed(String owner, EntryWriter out) throws IOException, ConsoleException {
         List<KeyedRecord> records = new ArrayList<>();
         for (boolean complete = false; !complete; ) {
@@ -145,7 +148,8 @@ public final class StoreBackup implements BackupSection {
         if (operations > 0) {
             await(write.commit());
         }
-        // The restore has succeeded only if this node's file has taken the records.
+        // Commit this node's store file before reporting success, so that a failure to write the restored records fails
+        // the restore.
         await(store.locally(
                 copy -> {
                     copy.commit();

@@ -28,7 +28,7 @@ import org.trestle.store.sqlite.OperationBatch;
 import org.trestle.store.sqlite.StoreTotals;
 import org.trestle.xmpp.jid.BareJid;
 
-/** The {@code xmpp store} commands, and the doctor's check of the store. */
+/** The {@code xmpp store} commands, and the check of the store that {@code trestle doctor} runs. */
 public final class StoreCommands implements Capability {
     private static final String FORCE = "--force";
     private static final String ACCEPT_LOSS = "--accept-loss";
@@ -173,7 +173,8 @@ public final class StoreCommands implements Capability {
         ReadBarrier.await(cluster, request);
         StoreWrite write = store.write();
         long messages = 0;
-        // The name of a room's archive depends on the room's identity.
+        // List all archives of this owner. A room's archive name cannot be derived from its JID alone, because it
+        // depends on the room's identity.
         for (ArchiveName archive :
                 StoreBackup.await(store.archivesAfter(new ArchiveName(owner, ""), MAX_ARCHIVES_PER_OWNER))) {
             if (archive.owner().equals(owner)) {

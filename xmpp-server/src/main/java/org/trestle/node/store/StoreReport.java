@@ -8,10 +8,11 @@ import org.trestle.store.replica.StoreLimits;
 import org.trestle.store.sqlite.StoreTotals;
 
 /**
- * The result of {@code xmpp store status}, and the fields of the other results of the store's commands.
+ * The result of {@code xmpp store status}. This class also defines the output fields of the other {@code xmpp store}
+ * commands.
  *
  * @param available whether all members have a store
- * @param admits whether a majority of the members has room
+ * @param admits whether a majority of the members has space for new data
  */
 record StoreReport(boolean available, boolean admits, List<MemberStore> members) {
     private static final Fields<MemberStore> MEMBER = Fields.<MemberStore>of()

@@ -22,7 +22,10 @@ final class LogViewCommands {
     private static final int PAGE_LINES = 40;
     private static final int DEFAULT_TAIL_LINES = 10;
     private static final Duration DAY = Duration.ofDays(1);
-    /** The default follow duration for scripts, which receive all output at the end. */
+    /**
+     * How long {@code syslog follow} runs by default when a script calls it. The time is short because a script
+     * receives no output until the command ends.
+     */
     private static final Duration SCRIPT_FOLLOW_DURATION = Duration.ofSeconds(1);
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);

@@ -50,7 +50,7 @@ interface SyslogConnection extends Closeable {
                 .getSocketFactory()
                 .createSocket(plain, server.host(), server.port(), true);
         SSLParameters parameters = socket.getSSLParameters();
-        parameters.setEndpointIdentificationAlgorithm("HTTPS"); // Verify the host name.
+        parameters.setEndpointIdentificationAlgorithm("HTTPS"); // These parameters make the handshake verify the server's host name.
         socket.setSSLParameters(parameters);
         socket.startHandshake();
         return socket;
@@ -65,7 +65,7 @@ interface SyslogConnection extends Closeable {
 
         Datagrams(InetSocketAddress target) throws IOException {
             socket = new DatagramSocket();
-            socket.connect(target); // Only a connected socket reports ICMP errors.
+            socket.connect(target); // The socket is connected because only a connected UDP socket reports ICMP errors.
         }
 
         /**
@@ -108,8 +108,8 @@ interface SyslogConnection extends Closeable {
         }
 
         /**
-         * Reads to detect a closed connection. Servers never send data, and a write to a closed connection is silently
-         * lost.
+         * Throws if the server has closed the connection. Syslog servers never send data, so a short read reveals a
+         * close. Without this check, the next line would be silently lost.
          */
         @Override
         public void check() throws IOException {

@@ -95,7 +95,8 @@ public final class ClusterRelayProber {
     }
 
     private static ProbeTarget target(ClusterRelays.KnownRelay known, Protocol transport) throws ConsoleException {
-        // Many NATs do not let a node reach the public addresses of its own site. The outside probe tests those.
+        // Prefer the relay's private address, because many NATs do not let a node reach the public addresses of its own
+        // site. Public addresses are tested by the separate probe from outside.
         String direct = known.relay().directHost();
         InetAddress host = NetUtil.createInetAddressFromIpAddressString(
                 direct.isEmpty() ? known.relay().host() : direct);

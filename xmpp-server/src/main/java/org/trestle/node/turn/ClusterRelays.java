@@ -62,8 +62,8 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
     private static final int LOAD_CHANGE_PERCENT = 10;
 
     /**
-     * The load from which a relay counts as nearly full. Below it, this node's relay is listed first, because it is the
-     * nearest one.
+     * The load in percent at which a relay counts as nearly full. While this node's relay is below this load, it is
+     * offered to clients first, because it is the nearest one.
      */
     private static final int FULL_LOAD_PERCENT = 90;
 
@@ -191,7 +191,7 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
         Map<NodeId, ClusterStatus.Peer> peers = new HashMap<>();
         cluster.status().peers().forEach(peer -> peers.put(peer.id(), peer));
         List<RelayAnnouncement> relays = new ArrayList<>(tables.relays());
-        // The stored row of this node's relay may be stale.
+        // Replace this node's entry from the replicated table, which may be stale, with the current state of its relay.
         relays.removeIf(relay -> relay.node().equals(cluster.self()));
         RelayAnnouncement ownAnnouncement = own.get();
         if (ownAnnouncement != null) {
@@ -251,8 +251,9 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
     }
 
     /**
-     * Applies a change of this node's relay locally at once and announces it. Completes when the other nodes can read
-     * the change, or immediately if it cannot be committed now; the announcement is then retried later.
+     * Updates the local list of relays after this node's relay has changed, and announces the change to the cluster.
+     * The stage completes when the other nodes can read the announcement. If the commit fails, the stage still
+     * completes normally, and the announcement is retried later.
      */
     public CompletionStage<Void> changed() {
         refresh();
@@ -266,7 +267,10 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
         });
     }
 
-    /** Updates this node's row if it is out of date, and removes the rows of nodes that are no longer members. */
+    /**
+     * Updates this node's row in the replicated table of relays if it is out of date, and removes the rows of nodes
+     * that are no longer members.
+     */
     private void announce() {
         int wantedBefore = writesWanted.get();
         NodeId self = cluster.self();
@@ -325,7 +329,10 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
         return known;
     }
 
-    /** Returns the hosts at which clients reach the other nodes that are up: a node's public name, or else the host of its relay. */
+    /**
+     * Returns the client-facing host of each other node that is up and has a relay: the node's public name, or else the
+     * host of its relay.
+     */
     public List<String> otherNodes() {
         PublicNames names = new PublicNames(cluster);
         return known.stream()

@@ -39,13 +39,19 @@ final class DirectRoutePlanner {
         }
     }
 
-    /** Returns the address at which the cluster's other relays reach this relay directly, or the empty string. */
+    /**
+     * Returns the local address at which the cluster's other relays reach this relay without crossing a NAT. Returns an
+     * empty string unless the relay is bound to the address that its node uses for cluster traffic.
+     */
     static String directHost(RelayPlan plan, Set<InetAddress> clusterAddresses) {
         InetAddress bound = bound(plan);
         return bound != null && clusterAddresses.contains(bound) ? NetUtil.toAddressString(bound) : "";
     }
 
-    /** Returns the route from a relay to its own ports; empty if it has no public address. */
+    /**
+     * Returns the route that lets a relay send to its own relayed ports without crossing the NAT. The list is empty if
+     * the relay has no public address.
+     */
     static List<DirectRoute> own(RelayPlan plan) {
         InetAddress advertised = plan.publicAddress();
         return advertised == null
@@ -54,8 +60,9 @@ final class DirectRoutePlanner {
     }
 
     /**
-     * Returns the routes from {@code self} to the other relays. Both ends must announce a direct host, because the
-     * receiver has to map the sender's address back to the public one.
+     * Returns the routes on which {@code self} reaches the other relays without crossing a NAT. Both relays must
+     * announce their private address ({@code directHost}), because the receiver has to map the sender's private address
+     * back to its public one.
      */
     static List<DirectRoute> toOthers(RelayAnnouncement self, List<RelayAnnouncement> relays) {
         List<DirectRoute> routes = new ArrayList<>();

@@ -11,8 +11,8 @@ import org.slf4j.LoggerFactory;
 import org.trestle.node.shell.ConsoleException;
 
 /**
- * Polls the addresses of this host, so that an address acquired later, through failover or from the network, is also
- * denied as a peer. Thread-safe.
+ * Polls the addresses of this host, so that the TURN relay also refuses to relay to an address that the host acquires
+ * later, for example through IP failover. Thread-safe.
  */
 final class HostAddressWatcher {
     private static final Logger log = LoggerFactory.getLogger(HostAddressWatcher.class);
@@ -29,7 +29,10 @@ final class HostAddressWatcher {
         this.last = last;
     }
 
-    /** Returns all current addresses that a relay with this plan must treat as local. */
+    /**
+     * Returns the addresses that currently belong to this host, including the relay's public address. The relay
+     * restricts relaying to these addresses.
+     */
     static Set<InetAddress> of(RelayPlan plan) throws ConsoleException {
         Set<InetAddress> own = new HashSet<>(plan.listen());
         RelayAddressPlanner.hostAddresses().stream()

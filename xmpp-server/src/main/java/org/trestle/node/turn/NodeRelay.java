@@ -39,7 +39,7 @@ import org.trestle.turn.relay.RelayClock;
 import org.trestle.turn.relay.RelayCounters;
 import org.trestle.turn.relay.RelaySettings;
 
-/** A relay that runs in this process, configured from a plan. Thread-safe. */
+/** The TURN relay that runs in this process, with the addresses and ports of a {@link RelayPlan}. Thread-safe. */
 public final class NodeRelay {
     private final RelayServer server;
     private final Dependencies dependencies;
@@ -162,7 +162,8 @@ public final class NodeRelay {
             return CompletableFuture.failedFuture(unusable);
         }
         own.addAll(relayed);
-        // Update the rules first, so that a new port is never reachable through the relay, even briefly.
+        // Update the peer address filter before opening the new ports, so that clients can never reach them through the
+        // relay, even briefly.
         peers.setHostAddresses(own);
         peers.setRelayEndpoints(relayed, RelaySettingsFactory.listening(next, dependencies));
         return server.move(
@@ -179,7 +180,7 @@ public final class NodeRelay {
                 .thenCompose(ended -> applyRoutes().thenApply(applied -> ended));
     }
 
-    /** Sets the direct routes to the cluster's other relays. */
+    /** Sets the routes on which this relay reaches the cluster's other relays without crossing a NAT. */
     void setRoutesToOthers(List<DirectRoute> routes) {
         if (!routes.equals(routesToOthers)) {
             routesToOthers = List.copyOf(routes);
@@ -188,8 +189,8 @@ public final class NodeRelay {
     }
 
     /**
-     * Applies the current direct routes on every event loop. Each event loop reads the current values itself, so the
-     * order of concurrent calls does not matter.
+     * Installs the current NAT-bypassing routes on every event loop. Each event loop reads the latest routes itself, so
+     * the order of concurrent calls does not matter.
      */
     private CompletionStage<Void> applyRoutes() {
         return server.onEachRelay(relay -> {

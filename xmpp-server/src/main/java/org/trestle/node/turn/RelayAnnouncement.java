@@ -34,7 +34,8 @@ public record RelayAnnouncement(
         int load,
         String directHost) {
     /**
-     * Creates an announcement without a {@code directHost}, so the other relays reach this relay only at {@code host}.
+     * Creates an announcement without a private address ({@code directHost}), so the other relays reach this relay only
+     * at {@code host}.
      */
     public RelayAnnouncement(
             NodeId node,

@@ -22,7 +22,9 @@ final class RelayDiagnostics {
     private final TurnControl turn;
     private final boolean hasEdges;
 
-    /** @param hasEdges whether edges are enrolled, whose relays suffice for clients on both sides */
+    /**
+     * @param hasEdges whether the cluster has edge proxies, whose relays can serve both internal and external clients
+     */
     RelayDiagnostics(TurnControl turn, boolean hasEdges) {
         this.hasEdges = hasEdges;
         this.turn = turn;
@@ -55,7 +57,7 @@ final class RelayDiagnostics {
             for (ProbeReport probed : turn.probe(first.name(), other.name(), List.of(Protocol.UDP))) {
                 if (probed.verdict().outcome() != Outcome.RELAYED) {
                     return List.of(broken(
-                            probed, other)); // Stop here, because each further probe would take just as long to fail.
+                            probed, other)); // Report only the first failed probe, because each further probe would take just as long to fail.
                 }
             }
         }

@@ -23,7 +23,9 @@ public final class RelayDrainer implements AlternateServers {
     private volatile @Nullable DrainRun round;
     private volatile boolean redirecting;
 
-    /** One drain of the relay. A drain that has been replaced is recognized by object identity. */
+    /**
+     * The state of one drain. Instances are compared by identity, to detect that a newer drain has replaced this one.
+     */
     private record DrainRun(IntSupplier remaining, long until, Instant deadline) {}
 
     /** @param onComplete called once for each drain that completes without being cancelled; it must not block */
@@ -47,7 +49,7 @@ public final class RelayDrainer implements AlternateServers {
         poll(fresh);
     }
 
-    @SuppressWarnings("ReferenceEquality") // A drain that has been replaced must stop polling.
+    @SuppressWarnings("ReferenceEquality") // Drains are compared by reference, so that a drain that was cancelled or replaced stops polling.
     private void poll(DrainRun drainRun) {
         if (round != drainRun) {
             return;

@@ -7,9 +7,9 @@ import org.trestle.cluster.budget.NodeMemory;
 import org.trestle.turn.net.NetLimits;
 
 /**
- * Sets a soft heap limit for a relay process. Unauthenticated traffic produces garbage, and a collector that may use a
- * quarter of the host's memory fills all of it before collecting. A soft limit derived from the relay's limits prevents
- * that. Shenandoah and ZGC honor it; other collectors ignore it.
+ * Sets a soft heap limit, derived from the relay's allocation and connection limits. Without it, the garbage from
+ * unauthenticated traffic would fill the whole heap, by default a quarter of the host's memory, before being collected.
+ * Shenandoah and ZGC honor the limit; other collectors ignore it.
  */
 public final class RelayHeapLimit {
     private static final String OPTION = "SoftMaxHeapSize";

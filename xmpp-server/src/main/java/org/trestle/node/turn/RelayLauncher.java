@@ -144,7 +144,10 @@ public final class RelayLauncher {
                 stage, timeout, "the relay did not answer within " + timeout.toSeconds() + " s; type \"turn restart\"");
     }
 
-    /** Like {@link #await}, but undoes a result that arrives after the timeout, so that its ports are not leaked. */
+    /**
+     * Like {@link #await}, but passes a result that arrives after the timeout to {@code undo}. A relay that starts too
+     * late can thus be stopped, and does not keep its ports open.
+     */
     static <T> T awaitOrUndo(CompletionStage<T> stage, Duration timeout, Consumer<T> undo) throws ConsoleException {
         try {
             return await(stage, timeout);

@@ -170,8 +170,9 @@ final class RelayLifecycle {
     }
 
     /**
-     * Restarts the relay with the previous settings, if it was enabled in them. If that start fails too, its exception
-     * is added to {@code refused} as suppressed, so that the caller still reports why the change failed.
+     * Restarts the relay with the previous settings after a failed change, unless it was disabled before. If the
+     * restart also fails, that exception is added to {@code refused} as suppressed, so the operator still sees the
+     * original error.
      */
     private void rollBack(TurnState before, ConsoleException refused) {
         if (!enabled(before)) {
@@ -269,7 +270,10 @@ final class RelayLifecycle {
         });
     }
 
-    /** Waits for allocations to end for the configured time, and refuses new ones meanwhile. */
+    /**
+     * Drains the relay at node shutdown: refuses new allocations, and waits up to the configured drain time for the
+     * existing ones to end.
+     */
     void finish() {
         NodeRelay running = relay;
         if (running == null || config.drain().isZero() || running.quotas().total() == 0) {

@@ -114,7 +114,8 @@ public final class RelayNameFinder implements AutoCloseable {
 
     private static boolean resolvesTo(Set<InetAddress> relayAddresses, String name, Resolver resolver) {
         try {
-            // Hosts often map their own name to a loopback address in /etc/hosts.
+            // A loopback address also counts as this relay, because hosts often map their own name to one in
+            // /etc/hosts.
             return Arrays.stream(resolver.addresses(name))
                     .anyMatch(address -> relayAddresses.contains(address) || address.isLoopbackAddress());
         } catch (UnknownHostException failure) {

@@ -48,8 +48,9 @@ public record RelayPlan(
     }
 
     /**
-     * Returns a copy of this plan with {@code port} as its shared port. The copy has no shared port unless
-     * {@code addresses}, on which that port listens, include a wildcard address or the relay's local address.
+     * Returns a copy of this plan with {@code port} as the port that TURN shares with XMPP. {@code addresses} are the
+     * addresses on which that port listens. If they include neither a wildcard nor the relay's local address, the copy
+     * has no shared port.
      */
     public RelayPlan withShared(int port, Collection<InetAddress> addresses) {
         boolean isReachable =

@@ -10,10 +10,12 @@ import org.trestle.turn.credentials.Revocation;
 import org.trestle.turn.credentials.SharedKey;
 
 /**
- * Stores the revocations of users' TURN credentials. A single counter gives each revocation a unique generation number.
- * A change that adds a shared key also writes this counter and so conflicts with a concurrent revocation; each
- * revocation therefore records the key that really was the newest at that time. A revocation is deleted when all keys
- * up to that one have been retired, because no credential from before the revocation can still be valid.
+ * Stores the revocations of users' time-limited TURN credentials. Each revocation has a unique generation number from a
+ * counter, and records the newest shared key at that time.
+ *
+ * <p>Adding a shared key also writes the counter, so it conflicts with a concurrent revocation and the recorded key is
+ * never out of date. A revocation is deleted once its recorded key and all older keys are retired, because no
+ * credential from before the revocation is valid then.
  */
 final class RevocationStore {
     static final String TABLE = ".turn-revoked";
@@ -49,8 +51,8 @@ final class RevocationStore {
     }
 
     /**
-     * Adds a revocation of {@code name} that covers all keys up to the newest of {@code keys}, which must be the
-     * complete current set.
+     * Adds to {@code change} a revocation of the credentials issued to {@code name} with any existing shared key.
+     * {@code keys} must be the complete current set of keys.
      */
     void add(Change.Builder change, String name, Collection<SharedKey> keys) {
         long generation = count(change, 1);
@@ -58,7 +60,10 @@ final class RevocationStore {
         change.put(TABLE, name, TurnRows.encode(new Revocation(generation, newest)));
     }
 
-    /** Makes {@code change} conflict with any concurrent revocation. */
+    /**
+     * Adds a conditional write of the revocation counter to {@code change}, so that it conflicts with any concurrent
+     * revocation.
+     */
     void touch(Change.Builder change) {
         count(change, 0);
     }
@@ -71,8 +76,8 @@ final class RevocationStore {
     }
 
     /**
-     * Deletes the revocations that cover only retired keys, except the revocation of the user {@code kept}.
-     * {@code keys} must be the complete set of keys.
+     * Adds to {@code change} the deletion of obsolete revocations, whose shared keys have all been retired. The
+     * revocation of the user {@code kept} is not deleted. {@code keys} must be the complete set of keys.
      */
     void drop(Change.Builder change, Collection<SharedKey> keys, String kept) {
         int oldest = keys.stream()

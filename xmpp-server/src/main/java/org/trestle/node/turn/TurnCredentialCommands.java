@@ -36,7 +36,10 @@ public final class TurnCredentialCommands {
     private static final String PASSWORD_FILE = "--password-file";
     private static final String SECRET_FILE = "--secret-file";
 
-    /** The maximum name length, which leaves room in the username for the expiry and a generation. */
+    /**
+     * The maximum length in bytes of the name in time-limited credentials. It leaves room in the TURN username for the
+     * expiry time and the revocation generation number.
+     */
     private static final int MAX_NAME_BYTES = StaticUser.MAX_NAME_BYTES - 32;
 
     private static final Duration MIN_LIFETIME = Duration.ofMinutes(1);
@@ -229,8 +232,8 @@ public final class TurnCredentialCommands {
     }
 
     /**
-     * Returns the name as it appears in the credentials of the client or call bridge with this JID. Without this
-     * normalization, a name with upper case, a resource or another Unicode form would revoke nothing.
+     * Normalizes a JID to the bare form that appears in issued credentials; other names are returned unchanged. Without
+     * this, revoking a JID typed with upper case, a resource or another Unicode form would have no effect.
      */
     private static String normalizedJid(String name) {
         Jid jid = name.indexOf('@') > 0 || name.indexOf('.') > 0 ? Jid.parse(name) : null;
@@ -278,8 +281,8 @@ public final class TurnCredentialCommands {
     private Confirmation shortTerm(Request request) throws ConsoleException {
         String realm = checkedRealm(request.argument(1));
         SharedKey existingKey = shared().inUse(request.argument(0));
-        // Existing runbooks run this command on each node in turn, so repeating the current secret must not rotate the
-        // key again.
+        // Rotate the key only if the secret is new. Existing scripts run this command on each node in turn with the
+        // same secret.
         String done = existingKey == null
                 ? rotated(request.argument(0))
                 : "new credentials are already issued with this key, which has epoch " + existingKey.epoch();

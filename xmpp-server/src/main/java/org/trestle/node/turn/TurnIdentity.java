@@ -25,8 +25,8 @@ import org.trestle.node.settings.TurnState;
 import org.trestle.node.shell.ConsoleException;
 
 /**
- * The key and certificate of this node's relay. In order of precedence, they are the installed ones, the configured
- * ones, or the node's own.
+ * The key and certificate of this node's TURN relay. It uses those installed with {@code turn certs}, or else those in
+ * the configuration, or else the node's own.
  */
 public final class TurnIdentity {
     private static final Logger log = LoggerFactory.getLogger(TurnIdentity.class);
@@ -69,7 +69,8 @@ public final class TurnIdentity {
     }
 
     /**
-     * Installs the renewed source files of the installed certificate. Returns null if they are unchanged or unusable.
+     * Reinstalls the relay's certificate if the files from which the operator installed it have changed. Returns null
+     * if they are unchanged or unusable.
      */
     NodeState.@Nullable Certificate installRenewed(TurnState state) {
         return source.installRenewed(state.certificate(), now(), null);
@@ -91,7 +92,8 @@ public final class TurnIdentity {
     }
 
     /**
-     * Returns the problems with the relay's own certificate, excluding one that it shares with the node. Thread-safe.
+     * Returns the problems with the relay's certificate. Expiry is not reported here if the relay uses the node's
+     * certificate. Thread-safe.
      */
     public List<CertificateProblem> problems() {
         CertificateProblem ending =
