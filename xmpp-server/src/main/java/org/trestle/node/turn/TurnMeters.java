@@ -58,8 +58,8 @@ public final class TurnMeters implements AutoCloseable {
     }
 
     /**
-     * Registers the budget metrics of the relay. The relay enforces these limits itself and has its own counters, so
-     * its refusal counts are copied whenever the usage is read.
+     * Registers the usage and limit metrics for the relay's connections, buffers and allocations. The relay counts
+     * refusals itself, so its counts are copied into the refusal metric whenever the usage is read.
      */
     private void budgets() {
         NetLimits limits = RelayHeapLimit.limits(turn.config());
@@ -86,7 +86,8 @@ public final class TurnMeters implements AutoCloseable {
                     long total = turn.netCounters().stream()
                             .flatMapToLong(loop -> Arrays.stream(refusals).mapToLong(loop::get))
                             .sum();
-                    // The counters start at zero again when the relay is restarted.
+                    // The difference is negative after a relay restart, which resets the relay's counters. Count that
+                    // as zero.
                     long added = Math.max(0, total - copied.getAndSet(total));
                     registry.counter(Budget.REFUSED_METER, Budget.TAG, resource.id())
                             .increment((double) added);

@@ -104,7 +104,7 @@ final class TurnRows {
             int sharedPort = in.readInt();
             PortRange ports = new PortRange(in.readInt(), in.readInt());
             String name = in.readUTF();
-            // Older nodes do not write these fields.
+            // The last two fields are optional, because nodes of older releases do not write them.
             String tlsHost = in.available() == 0 ? "" : in.readUTF();
             String directHost = in.available() == 0 ? "" : in.readUTF();
             NodeId node = new NodeId(row.key());

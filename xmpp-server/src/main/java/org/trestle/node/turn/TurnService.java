@@ -32,7 +32,10 @@ import org.trestle.turn.probe.ProbeTarget.Protocol;
 import org.trestle.turn.relay.RelayCounters;
 import org.trestle.turn.relay.Transport;
 
-/** This node's TURN relay as the rest of the node sees it. {@link RelayLifecycle} performs the changes. */
+/**
+ * The facade through which the rest of the node uses its TURN relay. It delegates starting, stopping and reconfiguring
+ * to {@link RelayLifecycle}.
+ */
 public final class TurnService implements TurnControl {
     private static final Logger log = LoggerFactory.getLogger(TurnService.class);
 
@@ -152,7 +155,10 @@ public final class TurnService implements TurnControl {
         nameFinder.refresh();
     }
 
-    /** Reloads the relay's certificate if its files have been renewed. The caller must hold the node's change lock. */
+    /**
+     * Reloads the relay's certificate if its files have been renewed. Must be serialized with all other changes to the
+     * node's local settings.
+     */
     public void renew() {
         NodeState.Certificate newer = identity.installRenewed(state());
         dependencies.changes().runMonitored("relay-certificate-renewal", () -> {

@@ -40,8 +40,8 @@ public final class TurnTables implements AutoCloseable {
     private static final String KEYS = "turn-keys";
 
     /**
-     * The table of the automatically generated key. The leading dot marks it as a table that a node may discard when it
-     * joins a cluster.
+     * The name of the replicated table that holds the automatically generated shared key. The leading dot marks it as a
+     * table that a node may discard when it joins a cluster.
      */
     private static final String GENERATED_KEYS = ".turn-keys";
 
@@ -50,7 +50,7 @@ public final class TurnTables implements AutoCloseable {
     private static final String REALM = "realm";
     private static final String LIFETIME_KEY = "lifetime";
 
-    /** This row exists while time-limited credentials are disabled. */
+    /** The key of the settings row that disables time-limited credentials. They are enabled while the row is absent. */
     private static final String TIME_LIMITED = "time-limited";
 
     private static final int SECRET_BYTES = 30;
@@ -64,7 +64,10 @@ public final class TurnTables implements AutoCloseable {
     private final List<Subscription> subscriptions;
     private volatile CachedSnapshot read = new CachedSnapshot(-1, CredentialSnapshot.EMPTY);
 
-    /** A cached snapshot and the change count at which it was built. */
+    /**
+     * A cached snapshot of the credentials. {@code after} is the number of table changes seen when it was built, and
+     * shows whether it is stale.
+     */
     private record CachedSnapshot(long after, CredentialSnapshot credentials) {}
 
     public TurnTables(Tables tables, SecureRandom random) {
@@ -95,7 +98,7 @@ public final class TurnTables implements AutoCloseable {
         return new CredentialSnapshot(users, keys, revocations.all(), setting(TIME_LIMITED) == null);
     }
 
-    /** Returns the table that contains the key of this epoch. */
+    /** Returns the name of the table that holds the shared key with this epoch (the key's sequence number). */
     private String tableOf(int epoch) {
         return tables.get(GENERATED_KEYS, TurnRows.key(epoch)) == null ? KEYS : GENERATED_KEYS;
     }
@@ -169,7 +172,7 @@ public final class TurnTables implements AutoCloseable {
         return commit(change).thenApply(done -> fresh);
     }
 
-    /** Returns the key that issues new credentials if it has this secret, otherwise null. */
+    /** Returns the shared key that currently issues credentials if its secret equals {@code secret}, otherwise null. */
     @Nullable
     SharedKey inUse(String secret) {
         return credentials().keys().stream()
@@ -208,9 +211,9 @@ public final class TurnTables implements AutoCloseable {
     }
 
     /**
-     * Invalidates all credentials issued for {@code name} so far, by this cluster or any other holder of a key,
-     * regardless of their expiry. Also deletes obsolete revocations. Credentials that {@link CredentialSnapshot#issue}
-     * issues afterwards are valid.
+     * Revokes all credentials issued for {@code name} so far, whether by this cluster or by another program that knows
+     * a shared key. Credentials that {@link CredentialSnapshot#issue} issues afterwards are valid. Also deletes
+     * obsolete revocations.
      */
     public CompletionStage<Void> revoke(String name) {
         List<SharedKey> keys = credentials().keys();

@@ -20,7 +20,10 @@ import org.trestle.store.blob.S3Location;
 
 /** The {@code xmpp upload s3} commands. */
 final class BucketCommands {
-    /** The number of files that must be found at a new URL before it replaces the old one. */
+    /**
+     * The number of stored files that are looked up at a new bucket URL. All must be found before that URL replaces the
+     * old one.
+     */
     private static final int SAMPLED_FILES = 20;
 
     private final UploadService uploads;

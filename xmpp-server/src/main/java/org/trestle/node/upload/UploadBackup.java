@@ -18,8 +18,9 @@ import org.trestle.store.blob.DiskBlobStore;
 import org.trestle.store.blob.NoSpaceException;
 
 /**
- * The uploads' section of a backup: the content of the files on the nodes' disks, in pieces. Their records are in the
- * tables. Files in a bucket stay there, and a restored cluster reads them with the restored keys.
+ * The section of a backup that holds the content of the uploaded files on the nodes' disks, in chunks. The files'
+ * metadata is backed up with the replicated tables. Files in an S3 bucket are not copied; a restored cluster reads them
+ * from the bucket with the restored access keys.
  */
 public final class UploadBackup implements BackupSection {
     private static final int PIECE_BYTES = 512 << 10;
@@ -82,7 +83,10 @@ public final class UploadBackup implements BackupSection {
         }
     }
 
-    /** Returns the next piece, or null if the file has been deleted meanwhile. */
+    /**
+     * Reads the next chunk of an uploaded file. Returns null if the read fails because the file has been deleted during
+     * the backup.
+     */
     private byte @Nullable [] read(UploadRecord upload, InputStream content) throws ConsoleException {
         try {
             return content.readNBytes(PIECE_BYTES);
@@ -101,7 +105,10 @@ public final class UploadBackup implements BackupSection {
         }
     }
 
-    /** Does nothing, because the restore replaces the records, and the content of the old ones is then deleted. */
+    /**
+     * Does nothing. The restore replaces the upload records, and background maintenance then deletes the content that
+     * no record refers to.
+     */
     @Override
     public void clear() {}
 
@@ -109,7 +116,7 @@ public final class UploadBackup implements BackupSection {
     public void restore(EntryReader in) throws IOException, ConsoleException {
         for (Piece piece = Piece.next(in); piece != null; ) {
             UploadRecord upload = uploads.store.get(piece.uploadId());
-            // A file has no record if it was uploaded after the tables had been captured.
+            // Skip content that has no upload record: that file was uploaded after the backup had captured the tables.
             piece = upload != null && upload.state() instanceof UploadRecord.Stored file
                     ? restore(upload, file, piece, in)
                     : Piece.next(in);
@@ -117,7 +124,10 @@ public final class UploadBackup implements BackupSection {
         uploads.maintenance.requestPass();
     }
 
-    /** Stores one file on this node, from where it is replicated as usual. Returns the first piece of the next file. */
+    /**
+     * Restores one file to this node's disk; background repair replicates it later. Returns the first chunk of the next
+     * file in the backup, or null at the end.
+     */
     private @Nullable Piece restore(UploadRecord upload, UploadRecord.Stored file, Piece first, EntryReader in)
             throws IOException, ConsoleException {
         try (DiskBlobStore.Staged staged = uploads.contents.disk().stage(file.blob(), upload.size())) {
@@ -126,10 +136,12 @@ public final class UploadBackup implements BackupSection {
                 staged.append(piece.bytes());
             }
             if (staged.writtenBytes() < upload.size()) {
-                // The file was deleted while the backup was being written.
+                // The content is incomplete because the file was deleted while the backup was being written, so delete
+                // its record too.
                 Await.done(uploads.store.delete(List.of(upload)), Await.CHANGE_TIMEOUT);
             } else if (staged.publish().equals(file.sha256())) {
-                // A conflict means that the maintenance has already found the copy, or that the file has been deleted.
+                // Record this node as the file's holder. A version conflict is ignored: it means that background repair
+                // has already recorded this copy, or that the file has been deleted.
                 Await.done(
                         uploads.store.save(upload.with(file.at(List.of(uploads.cluster.self()), false))),
                         Await.CHANGE_TIMEOUT);

@@ -38,9 +38,12 @@ import org.trestle.node.upload.catalog.UploadStore;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 
-/** The {@code xmpp upload} commands. As a capability, it also starts and stops the upload service. */
+/** The {@code xmpp upload} commands. This class also starts and stops the upload service with the node. */
 public final class UploadCommands implements Capability {
-    /** A file is stored in S3 with one request, which is limited to 5 GB. */
+    /**
+     * The highest file size limit that an operator can set. A file is stored in S3 with a single request, which S3
+     * limits to 5 GB.
+     */
     private static final long MAX_FILE_BYTES = 4L << 30;
 
     private static final long MAX_QUOTA_BYTES = 1L << 50;

@@ -10,7 +10,7 @@ import org.trestle.node.diagnostics.alarms.AlarmTracker;
 import org.trestle.node.upload.catalog.UploadSettingsStore;
 import org.trestle.node.upload.storage.UploadMaintenance;
 
-/** Reports the problems of uploads on this node, as alarms and as findings of the doctor. */
+/** Reports the problems of file uploads on this node, as alarms and as findings of {@code trestle doctor}. */
 public final class UploadDiagnostics implements AlarmTracker.Source {
     private static final Pattern IP_ADDRESS_ORIGIN = Pattern.compile("https://([\\d.]+|\\[.+])(:\\d+)?");
 
@@ -56,7 +56,7 @@ public final class UploadDiagnostics implements AlarmTracker.Source {
         return new Alarm(type, node, "error", node + ": " + description, remedy);
     }
 
-    /** Checks the bucket, which blocks, and returns the findings. */
+    /** Returns the findings for {@code trestle doctor}. Blocks while it checks the S3 bucket. */
     List<Finding> findings() {
         uploads.bucket.check();
         List<Finding> findings = new ArrayList<>();

@@ -45,7 +45,10 @@ public final class UploadService implements FileServices.Uploads, AutoCloseable 
     private final UploadRoute route;
     private final Supplier<@Nullable String> defaultOrigin;
 
-    /** @param defaultOrigin supplies the origin of URLs while none is configured, or null if this node serves no HTTPS */
+    /**
+     * @param defaultOrigin supplies the origin (scheme, host and port) of file URLs when none is configured; it
+     *     supplies null if this node serves no HTTPS
+     */
     public UploadService(
             Cluster cluster,
             DiskBlobStore disk,
@@ -95,7 +98,10 @@ public final class UploadService implements FileServices.Uploads, AutoCloseable 
         return origin() == null ? "not offered, because this node serves no HTTPS and no URL is set" : null;
     }
 
-    /** Counts the files that no other member holds. Returns 0 if no other member could copy them from this one now. */
+    /**
+     * Returns the number of uploaded files whose only copy is on this member. Returns 0 if those files cannot be copied
+     * now anyway: the member is down, it is the only member, or this node is not serving.
+     */
     public long soleCopies(NodeId member) {
         List<ClusterStatus.Peer> peers = cluster.status().peers();
         List<NodeId> others = peers.stream()

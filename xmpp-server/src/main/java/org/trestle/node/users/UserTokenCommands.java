@@ -82,7 +82,8 @@ public final class UserTokenCommands {
                             + "\" lists the clients");
         }
         Await.appliedEverywhere(cluster, accounts.tokens().revoke(jid, client));
-        // Bind 2 ends each resource with the name of its client.
+        // End the sessions of these clients. A resource assigned by Bind 2 (XEP-0386) ends with the client's name,
+        // which identifies them.
         for (Binding session : cluster.directory().bindings(jid)) {
             if (clients.stream().anyMatch(session.resource()::endsWith)) {
                 Await.appliedEverywhere(

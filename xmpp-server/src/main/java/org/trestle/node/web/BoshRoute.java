@@ -61,8 +61,8 @@ public record BoshRoute(Supplier<@Nullable WebStreams> streams, int unauthentica
     }
 
     /**
-     * Returns the HTTP status of a response. A proxy can ask for 404, the legacy form of {@code item-not-found}
-     * (XEP-0124 17.1), in order to try the next node.
+     * Returns the HTTP status for a BOSH response, normally 200. For an unknown session it is 404 (XEP-0124 17.1) if a
+     * reverse proxy has asked for that in a request header, so that the proxy can try the next node.
      */
     private static HttpResponseStatus status(HttpRequest request, byte[] body) {
         return "404".equals(request.header("trestle-unknown-session")) && WebStreams.isUnknownSession(body)

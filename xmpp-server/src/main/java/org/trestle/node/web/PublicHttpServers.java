@@ -18,17 +18,17 @@ import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.web.pages.PageRoute;
 
 /**
- * The HTTP servers for outside clients, which connect through an edge. They have only the routes that a guest needs, so
- * every other path answers 404, even with an administrator's password. They also have their own connection limits, so
- * outside clients cannot crowd out operators.
+ * The HTTP servers for internet clients, which connect through an edge proxy. They serve only the routes that a guest
+ * needs; every other path answers 404, even with an administrator's password. They also have their own connection
+ * limits, so internet clients cannot crowd out operators.
  */
 public final class PublicHttpServers {
     private final HttpServer secure;
     private final HttpServer plain;
 
     /**
-     * @param keys the certificates of the published names
-     * @param httpsPort returns the HTTPS port of the edge with the given name
+     * @param keys the certificates of the host names that the edge proxies serve
+     * @param httpsPort returns the HTTPS port of the edge proxy with the given name
      */
     public PublicHttpServers(
             WebService.Dependencies dependencies, ServerKeys keys, ToIntFunction<@Nullable String> httpsPort)

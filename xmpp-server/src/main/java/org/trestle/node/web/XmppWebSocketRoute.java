@@ -30,8 +30,8 @@ public final class XmppWebSocketRoute implements HttpRoute {
             ChannelHandler frames =
                     now == null ? null : now.webSocket(link.channel(), client(request), link::authenticated);
             if (frames != null) {
-                // From here on, the XMPP server applies its own connection limits, which count the client's address
-                // instead of a proxy's.
+                // Exempt the connection from the HTTP server's limits on unauthenticated connections. The XMPP server
+                // now applies its own limits, by the client's address instead of a proxy's.
                 link.ticket().authenticated();
             }
             return frames;

@@ -15,7 +15,7 @@ import org.trestle.turn.probe.ProbeTarget.Protocol;
  * @param values the settings; unset fields are absent
  */
 public record ExternalTurnServer(String id, Map<Field, String> values) {
-    /** The standard TURN port, which all server types except one use for UDP. */
+    /** The standard TURN port. It is the UDP port of every server type except {@code lyncEdge}. */
     private static final int TURN = 3478;
 
     private static final int HTTPS = 443;

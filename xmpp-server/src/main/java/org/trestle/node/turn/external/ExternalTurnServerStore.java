@@ -41,7 +41,10 @@ public final class ExternalTurnServerStore {
     private final AtomicLong changes = new AtomicLong();
     private volatile CachedServers read = new CachedServers(-1, List.of());
 
-    /** The cached servers and the change count at which they were read. */
+    /**
+     * The cached list of servers. {@code after} is the number of table changes seen when it was read, and shows whether
+     * it is stale.
+     */
     private record CachedServers(long after, List<ExternalTurnServer> relays) {}
 
     public ExternalTurnServerStore(Tables tables) {

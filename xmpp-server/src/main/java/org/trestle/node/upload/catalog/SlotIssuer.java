@@ -28,8 +28,8 @@ import org.trestle.xmpp.stanza.StanzaErrorException;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * Issues upload slots within the quotas. A slot is a committed row, so every node accepts it, and it counts against the
- * quotas until it is used or expires. Thread-safe.
+ * Issues upload slots (XEP-0363) within the quotas. Each slot is committed to a replicated table, so any node can
+ * accept the upload. A slot counts against the quotas until it is used or expires. Thread-safe.
  */
 public final class SlotIssuer {
     /** How long a slot is valid. An upload in progress extends it. */
@@ -64,7 +64,10 @@ public final class SlotIssuer {
                 registry);
     }
 
-    /** Completes when every reachable node knows the slot. Fails with {@link StanzaErrorException} if a quota is reached. */
+    /**
+     * Issues an upload slot. The stage completes when every reachable node has applied it, and fails with
+     * {@link StanzaErrorException} if a quota is reached.
+     */
     public CompletionStage<UploadRecord> issue(
             BareJid account, String filename, long size, @Nullable String contentType) {
         String name = UploadNames.fileName(filename);
@@ -80,7 +83,8 @@ public final class SlotIssuer {
 
     private CompletionStage<UploadRecord> reserve(String account, String name, long size, String type) {
         StanzaErrorException refusal = checkQuotas(account, 1, size);
-        // Uploads use a lower priority than other account data, so that they cannot crowd out rosters.
+        // Check for space in the replicated state. Upload records have a lower priority than other account data, so
+        // that they cannot crowd out rosters.
         if (refusal == null && !tables.admits(Resource.STATE_ACCOUNT_DATA, Priority.ANONYMOUS)) {
             refusal = refusal("the server cannot keep track of more files; ask its administrator", null);
         }
@@ -98,8 +102,8 @@ public final class SlotIssuer {
                 new UploadRecord.Reserved(randomHex(), now.plus(SLOT_LIFETIME)),
                 Change.ABSENT);
         return store.save(slot).thenCompose(saved -> {
-            // Other nodes may have issued slots at the same time. The totals include all that precede this one in the
-            // log.
+            // Check the quotas again after the commit, because other nodes may have issued slots concurrently. The
+            // totals now include every slot that precedes this one in the Raft log.
             StanzaErrorException exceeded = checkQuotas(account, 0, 0);
             return exceeded == null
                     ? CompletableFuture.completedFuture(slot)
@@ -124,7 +128,10 @@ public final class SlotIssuer {
         return null;
     }
 
-    /** Returns the time at which at least one of the account's files, and at least this many bytes, have expired. */
+    /**
+     * Returns the earliest time at which expiring files of the account will have freed {@code bytes} bytes and at least
+     * one file, or null if they never will.
+     */
     private @Nullable Instant whenFreed(String account, long bytes, UploadPolicy policy) {
         long freed = 0;
         for (UploadRecord upload : store.of(account)

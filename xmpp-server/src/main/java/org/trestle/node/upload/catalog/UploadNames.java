@@ -19,14 +19,23 @@ public final class UploadNames {
     private static final int MAX_EXTENSION_CHARS = 16;
     private static final Pattern PATH = Pattern.compile(PATH_PREFIX + "([0-9a-f]{32})/([^/]+)");
 
-    /** Matches path separators, control characters, and the marks that can disguise an extension by reversing text. */
+    /**
+     * Matches the characters that are unsafe in a file name: path separators, control characters, and Unicode direction
+     * marks, which can disguise an extension.
+     */
     private static final Pattern UNSAFE = Pattern.compile("[/\\\\\\p{Cc}\\p{Cs}\\u202a-\\u202e\\u2066-\\u2069]");
 
-    /** The types that a browser displays without running anything. The XML types, such as SVG, have a plus sign. */
+    /**
+     * The media types that a browser can display without running scripts. The pattern admits no plus sign, which
+     * excludes XML types such as {@code image/svg+xml}.
+     */
     private static final Pattern DISPLAYABLE =
             Pattern.compile("image/(png|jpeg|gif|webp|avif|heic|heif|bmp)|(audio|video)/[a-z0-9.-]{1,40}|text/plain");
 
-    /** The types that a browser can use neither as a page nor as a script or a style sheet, once they are attachments. */
+    /**
+     * The media types of documents that are safe to serve as attachments: a browser cannot use them as a page, a script
+     * or a style sheet.
+     */
     private static final Pattern DOCUMENT = Pattern.compile(
             "application/(pdf|zip|gzip|ogg|msword|vnd\\.[a-z0-9.-]{1,80})|text/(vcard|x-vcard|calendar|csv)");
 
@@ -50,14 +59,16 @@ public final class UploadNames {
         int dot = name.lastIndexOf('.');
         String extension = dot > 0 && name.length() - dot <= MAX_EXTENSION_CHARS ? name.substring(dot) : "";
         CharBuffer stem = CharBuffer.wrap(name, 0, name.length() - extension.length());
-        // The encoder stops before the first character that does not fit.
+        // Find how much of the name fits into the byte limit. The encoder advances the position of "stem" only past
+        // whole characters that fit.
         UTF_8.newEncoder().encode(stem, ByteBuffer.allocate(MAX_NAME_BYTES - extension.getBytes(UTF_8).length), true);
         return name.substring(0, stem.position()) + extension;
     }
 
     /**
-     * Returns the media type with which a file is served. Every type that is not known to be harmless becomes
-     * {@link #BINARY_TYPE}, because files share their origin with the web console, whose pages may load that origin's scripts.
+     * Returns the media type with which a file is served. Any type that is not known to be harmless becomes
+     * {@link #BINARY_TYPE}. Files are served from the same origin as the web console, whose pages could otherwise load
+     * an uploaded file as a script.
      */
     static String contentType(@Nullable String requested) {
         String type =

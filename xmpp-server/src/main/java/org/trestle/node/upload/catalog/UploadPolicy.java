@@ -13,7 +13,10 @@ import org.trestle.cluster.api.ByteFormat;
  */
 public record UploadPolicy(
         boolean enabled, String url, long fileBytes, long accountBytes, long totalBytes, Duration retention) {
-    /** The 16 bytes leave room for the authentication tag of an encrypted file of 100 MiB (XEP-0454). */
+    /**
+     * The default policy. Its file size limit is 100 MiB plus 16 bytes, to leave room for the authentication tag of an
+     * encrypted file (XEP-0454).
+     */
     public static final UploadPolicy DEFAULT =
             new UploadPolicy(true, "", (100L << 20) + 16, 1L << 30, 20L << 30, Duration.ofDays(30));
 

@@ -35,7 +35,10 @@ public record UploadRecord(
     /** The stage of an upload. */
     public sealed interface State {}
 
-    /** The content has not arrived. It may be sent with this token until the deadline. */
+    /**
+     * The state of a slot whose content has not been uploaded yet. The client may upload with {@code token} until
+     * {@code deadline}.
+     */
     public record Reserved(String token, Instant deadline) implements State {}
 
     /**

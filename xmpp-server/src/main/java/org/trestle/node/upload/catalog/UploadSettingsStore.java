@@ -26,9 +26,9 @@ public final class UploadSettingsStore {
     private final Tables tables;
 
     /**
-     * The configured bucket.
+     * The configured S3 bucket.
      *
-     * @param enabled whether files belong in the bucket; otherwise they move back to the nodes' disks
+     * @param enabled true if uploaded files are moved to the bucket; false if they are moved back to the nodes' disks
      */
     public record Bucket(S3Location location, boolean enabled) {}
 
@@ -82,15 +82,19 @@ public final class UploadSettingsStore {
     }
 
     /**
-     * Returns whether these members may delete from the bucket. A restored cluster and a node that has left its cluster have
-     * the records and the keys too, but only new node IDs. They must not delete files that the original still serves.
+     * Returns whether this cluster may delete objects from the S3 bucket, which requires that one of {@code members} is
+     * a recorded owner. A cluster restored from a backup, or a node that has left its cluster, has the same bucket
+     * settings but new node IDs. It must not delete files that the original cluster still serves.
      */
     public boolean ownsBucket(List<NodeId> members) {
         Row row = tables.get(BUCKET_TABLE, OWNERS_KEY);
         return row == null || members.stream().map(NodeId::value).anyMatch(new String(row.value(), UTF_8)::contains);
     }
 
-    /** Records the current members as the owners of the bucket, if they own it and the record is out of date. */
+    /**
+     * Updates the recorded owners of the S3 bucket to the current members. Does nothing if this cluster does not own
+     * the bucket, or if the record is current.
+     */
     public CompletionStage<?> recordOwners(List<NodeId> members) {
         Row row = tables.get(BUCKET_TABLE, OWNERS_KEY);
         byte[] value = members.stream().sorted().toList().toString().getBytes(UTF_8);

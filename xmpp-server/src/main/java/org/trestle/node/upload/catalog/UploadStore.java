@@ -17,8 +17,9 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.UnreadableException;
 
 /**
- * Stores the {@link UploadRecord}s in a table of account data, so that they are deleted with their account. It keeps an
- * index by ID, because a URL must not reveal the account, and the totals for the quotas. Thread-safe.
+ * Stores the {@link UploadRecord}s in a replicated table keyed by account, so that they are deleted with their account.
+ * It also maintains the totals for the quotas, and an index by upload ID, because a file's URL must not reveal the
+ * account. Thread-safe.
  */
 public final class UploadStore implements AutoCloseable {
     public static final String TABLE = Accounts.DATA_TABLE_PREFIX + "uploads";
@@ -80,7 +81,7 @@ public final class UploadStore implements AutoCloseable {
         total = total.plus(sign, size);
     }
 
-    /** Decodes a row, or returns null if there is none or a later release has written it. */
+    /** Decodes a row. Returns null if the row is null or is in the format of a later release. */
     public static @Nullable UploadRecord decode(@Nullable Row row) {
         try {
             return row == null ? null : UploadRecord.decode(row);
@@ -115,7 +116,10 @@ public final class UploadStore implements AutoCloseable {
         return byAccount.getOrDefault(account, Totals.NONE);
     }
 
-    /** Writes a record if its row still has the record's version, and completes with whether it did. */
+    /**
+     * Saves a record unless its row has changed since the record was read. The stage completes with false on such a
+     * conflict.
+     */
     public CompletionStage<Boolean> save(UploadRecord upload) {
         return tables.commit(Change.of()
                         .put(TABLE, upload.key(), upload.encode(), upload.version())
@@ -136,8 +140,9 @@ public final class UploadStore implements AutoCloseable {
     }
 
     /**
-     * Reports the previous state of each stored file whose row changes or is deleted, on the apply thread. Old changes are
-     * reported again while the log is replayed, so the listener must not act on them without reading the current state.
+     * Calls the listener with the previous state of each stored file whose row is changed or deleted, on the thread
+     * that applies the Raft log. Log replay reports old changes again, so the listener must read the current state
+     * before it acts.
      */
     public Subscription onReplaced(Consumer<UploadRecord.Stored> listener) {
         return tables.watch(TABLE, (before, after) -> {

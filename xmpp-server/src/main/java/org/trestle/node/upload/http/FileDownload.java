@@ -11,7 +11,10 @@ import org.trestle.node.upload.catalog.UploadRecord;
 import org.trestle.node.upload.storage.BlockingCalls;
 import org.trestle.store.blob.ChecksumException;
 
-/** Supplies one range of a stored file. Its stages run one after another, which orders all access to its fields. */
+/**
+ * Supplies one byte range of a stored file as an HTTP response body. Its asynchronous steps never overlap, so its
+ * fields need no lock.
+ */
 final class FileDownload implements BodySource {
     private static final int PIECE_BYTES = 64 * 1024;
 
@@ -37,7 +40,10 @@ final class FileDownload implements BodySource {
         this.endTransfer = endTransfer;
     }
 
-    /** Reads the first piece before the status is chosen, so that an unavailable file gets an error and not a truncated body. */
+    /**
+     * Reads the first chunk before the HTTP status is sent, so that an unavailable file gets an error response and not
+     * a truncated body.
+     */
     CompletionStage<Void> prefetch() {
         return next().thenAccept(piece -> prefetched = piece);
     }

@@ -13,11 +13,11 @@ import org.trestle.node.upload.storage.BlockingCalls;
 import org.trestle.node.upload.storage.UploadContents;
 
 /**
- * What uploads and downloads share.
+ * The dependencies that HTTP uploads and downloads share.
  *
- * @param diskExecutor writes arriving pieces, and never waits for another host
+ * @param diskExecutor writes arriving chunks to disk, and never waits for another host
  * @param commitExecutor replicates and commits complete uploads
- * @param readExecutor reads pieces for downloads
+ * @param readExecutor reads chunks for downloads
  */
 record TransferContext(
         Cluster cluster,

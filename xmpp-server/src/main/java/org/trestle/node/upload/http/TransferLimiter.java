@@ -27,7 +27,7 @@ final class TransferLimiter {
                 registry);
     }
 
-    /** Returns the action that ends the transfer, or null if a limit is reached. */
+    /** Admits a transfer and returns the action to run when it ends. Returns null if a limit is reached. */
     @Nullable
     Runnable begin(String peer, Priority priority) {
         if (byPeer.merge(peer, 1, Integer::sum) > budget.limit() / PEER_SHARE_DIVISOR

@@ -22,8 +22,9 @@ import org.trestle.store.blob.DiskBlobStore;
 import org.trestle.store.blob.NoSpaceException;
 
 /**
- * Receives the body of one PUT request. It answers 201 only after the content is on this node's disk, a second node or the
- * bucket has it too, and the record is committed. Its stages run one after another, which orders all access to its fields.
+ * Receives the body of one PUT request. It answers 201 only after the content is on this node's disk and also on a
+ * second node or in S3, and the upload's record is committed. Its asynchronous steps never overlap, so its fields need
+ * no lock.
  */
 final class UploadReceiver implements BodySink {
     private static final Logger LOG = LoggerFactory.getLogger(UploadReceiver.class);
@@ -57,7 +58,10 @@ final class UploadReceiver implements BodySink {
                 .thenCompose(written -> extendSlot());
     }
 
-    /** Extends the slot when half of its lifetime has passed, so that a slow upload keeps its share of the quotas. */
+    /**
+     * Extends the slot's deadline once half of its lifetime has passed, so that the slot does not expire during a slow
+     * upload.
+     */
     private CompletionStage<Void> extendSlot() {
         UploadRecord current = context.store().get(slot.id());
         if (current == null || !(current.state() instanceof UploadRecord.Reserved reserved)) {
@@ -67,7 +71,8 @@ final class UploadReceiver implements BodySink {
         if (now.plus(SlotIssuer.SLOT_LIFETIME.dividedBy(2)).isBefore(reserved.deadline())) {
             return CompletableFuture.completedFuture(null);
         }
-        // A conflict means that the slot has been extended, used or deleted. The next piece finds out which.
+        // A version conflict is ignored here. It means that the slot was extended, used or deleted concurrently, and
+        // the slot is checked again when the next chunk arrives.
         return context.store()
                 .save(current.with(new UploadRecord.Reserved(reserved.token(), now.plus(SlotIssuer.SLOT_LIFETIME))))
                 .thenAccept(saved -> {});
@@ -89,7 +94,8 @@ final class UploadReceiver implements BodySink {
         boolean keepLocalCopy = false;
         try {
             UploadRecord.Stored file = contents.replicate(blob, slot.size(), sha256);
-            // If a commit times out it may still take effect, so the copy stays until it is known to be an orphan.
+            // Keep the local copy even if the commit below throws, because a commit that times out may still take
+            // effect. If it does not, the copy is later deleted as an orphan.
             keepLocalCopy = !file.inS3();
             if (!commit(file)) {
                 keepLocalCopy = false;

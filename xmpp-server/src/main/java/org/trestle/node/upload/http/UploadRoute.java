@@ -34,16 +34,19 @@ import org.trestle.node.upload.storage.UploadContents;
 /**
  * Accepts and serves files at {@code /upload/<id>/<name>}, on any node.
  *
- * <p>The route shares its origin with the web console, and three measures keep uploaded content from running there. Only
- * harmless media types are served as such, and browsers may not guess another. Everything but images, audio, video and
- * plain text is an attachment. The content security policy gives every response an opaque origin without scripts.
+ * <p>The route shares its origin with the web console, so uploaded content must never run as a script. Three measures
+ * ensure that. Only harmless media types are served, and content sniffing is disabled. Everything except images, audio,
+ * video and plain text is served as an attachment. The Content Security Policy sandboxes every response.
  */
 public final class UploadRoute implements HttpRoute, AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(UploadRoute.class);
     private static final String METHODS = "GET, HEAD, PUT, OPTIONS";
     private static final String TOKEN_SCHEME = "Bearer ";
 
-    /** The sources let the browser's own viewer show an image or play a video. */
+    /**
+     * The Content Security Policy of every response. It forbids scripts, and allows only what the browser's built-in
+     * viewer needs to show an image or play a video.
+     */
     private static final String SECURITY_POLICY =
             "default-src 'none'; img-src 'self'; media-src 'self'; style-src 'unsafe-inline'; frame-ancestors 'none'; sandbox";
 
@@ -90,7 +93,10 @@ public final class UploadRoute implements HttpRoute, AutoCloseable {
         return path.startsWith(UploadNames.PATH_PREFIX);
     }
 
-    /** Admits every origin. That grants nothing, because the URL and the token are the only credentials. */
+    /**
+     * Adds CORS headers that allow every origin. This is safe because the only credentials are the URL and the slot's
+     * token, which a browser never adds by itself.
+     */
     static HttpAnswer withCors(HttpAnswer answer) {
         return answer.with(HttpHeaderNames.ACCESS_CONTROL_ALLOW_ORIGIN, "*")
                 .with(
@@ -163,7 +169,7 @@ public final class UploadRoute implements HttpRoute, AutoCloseable {
         if (length == null || head.headers().contains(HttpHeaderNames.TRANSFER_ENCODING)) {
             return error(HttpResponseStatus.LENGTH_REQUIRED, "an upload needs a Content-Length header");
         }
-        // The decoder has validated the header.
+        // Parsing cannot fail, because the HTTP decoder has already validated Content-Length.
         long size = Long.parseLong(length.strip());
         return size == slot.size()
                 ? null
@@ -194,7 +200,8 @@ public final class UploadRoute implements HttpRoute, AutoCloseable {
     private CompletionStage<HttpAnswer> download(HttpRequest request) {
         UploadRecord upload = find(request);
         if (upload == null || !(upload.state() instanceof UploadRecord.Stored file)) {
-            // The records of a node without quorum may be out of date.
+            // Answer 404 only while this node has a quorum. Without one, its records may be stale and the file may
+            // exist.
             return HttpRoute.now(
                     context.cluster().serving()
                             ? error(HttpResponseStatus.NOT_FOUND, "this file does not exist or has expired")

@@ -80,7 +80,7 @@ public final class BucketAccess {
         return isConfigured() && settings.ownsBucket(members);
     }
 
-    /** Returns whether files belong in the bucket. */
+    /** Returns whether uploaded files are to be stored in the S3 bucket instead of on the nodes' disks. */
     public boolean isEnabled() {
         UploadSettingsStore.Bucket bucket = settings.bucket();
         return bucket != null && bucket.enabled();
@@ -97,7 +97,10 @@ public final class BucketAccess {
         }
     }
 
-    /** Updates {@link #failure}. After a failure the check includes a write, because the bucket may be full or read-only. */
+    /**
+     * Tests the S3 bucket and updates {@link #failure}. After an earlier failure, the test includes a write, because a
+     * full or read-only bucket still answers reads.
+     */
     public void check() {
         try {
             if (isEnabled() && failure.get() != null) {

@@ -17,7 +17,10 @@ final class FailoverInputStream extends InputStream {
     private @Nullable InputStream current;
     private long offset;
 
-    /** @param sources is called again after each failure, because the blob may have moved */
+    /**
+     * @param sources supplies the locations from which the blob can be read; it is called again after each failure,
+     *     because the blob may have moved
+     */
     FailoverInputStream(Supplier<List<UploadContents.Source>> sources, long offset, long size) {
         this.sources = sources;
         this.offset = offset;

@@ -15,13 +15,14 @@ import org.trestle.node.upload.catalog.UploadRecord;
 import org.trestle.store.blob.BlobStore;
 
 /**
- * Deletes the blobs that no record names. A blob whose record has changed or was deleted goes at once. Any other goes after
- * a grace period, because its upload may be about to be committed or restored. Only {@link #release} is thread-safe.
+ * Deletes the blobs (file contents) that no upload record refers to. A blob is deleted promptly if a record has just
+ * stopped referring to it. A blob found by a scan is deleted only after a grace period, because its record may be about
+ * to be committed or restored. Only {@link #release} is thread-safe.
  */
 final class OrphanCollector {
     static final Duration GRACE_PERIOD = Duration.ofHours(1);
 
-    /** The limit on the blobs that are tracked in one set. The others are found by a later scan. */
+    /** The maximum size of each set of blobs that await deletion. Blobs beyond this limit are found by a later scan. */
     private static final int MAX_TRACKED_BLOBS = 50_000;
 
     private final UploadContents contents;
@@ -36,7 +37,10 @@ final class OrphanCollector {
         this.repairer = repairer;
     }
 
-    /** Notes the copies that a record named before it changed. */
+    /**
+     * Queues a file's blob for possible deletion after its upload record was changed or deleted. {@code previous} is
+     * the state before that change.
+     */
     void release(UploadRecord.Stored previous) {
         if (previous.holders().contains(contents.cluster.self()) && releasedFromDisk.size() < MAX_TRACKED_BLOBS) {
             releasedFromDisk.add(previous.blob());
@@ -50,7 +54,7 @@ final class OrphanCollector {
         return !releasedFromDisk.isEmpty() || (!releasedFromBucket.isEmpty() && contents.bucket.failure() == null);
     }
 
-    /** Deletes the released blobs that the current records do not need. */
+    /** Deletes the blobs queued by {@link #release}, except those that a current upload record still needs. */
     void deleteReleased() throws IOException {
         List<String> onDisk = List.copyOf(releasedFromDisk);
         List<String> inBucket = List.copyOf(releasedFromBucket);
@@ -114,8 +118,9 @@ final class OrphanCollector {
     }
 
     /**
-     * Scans the bucket. It leaves the objects that no current member has created, because they may belong to another
-     * cluster, such as the original of a restored copy.
+     * Scans the S3 bucket for orphaned objects and deletes them after the grace period. Only objects created by a
+     * current member are deleted. Others may belong to another cluster, such as the one from whose backup this cluster
+     * was restored.
      */
     void scanBucket(long nanos) throws IOException {
         List<NodeId> members = contents.members();
@@ -125,7 +130,11 @@ final class OrphanCollector {
         });
     }
 
-    /** @param firstSeen the time at which each orphan was first found */
+    /**
+     * Deletes the blobs in {@code store} that have been orphans for the whole grace period.
+     *
+     * @param firstSeen the time at which each orphan was first found; this method updates it
+     */
     private void scan(BlobStore store, Map<String, Long> firstSeen, long nanos, Predicate<String> isOrphan)
             throws IOException {
         Set<String> orphans = new HashSet<>();

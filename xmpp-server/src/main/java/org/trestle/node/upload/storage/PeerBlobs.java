@@ -19,8 +19,9 @@ import org.trestle.cluster.api.NodeRpc;
 import org.trestle.store.blob.DiskBlobStore;
 
 /**
- * Copies blobs between nodes in bulk RPCs. Each transfer has one piece in flight, so it follows the speed of the slower
- * disk and cannot fill a link's queue. The public methods block. Thread-safe.
+ * Copies blobs (uploaded file contents) between nodes in RPCs. Each transfer has only one chunk in flight, so it runs
+ * at the speed of the slower disk and cannot fill the send queue between the nodes. The public methods block.
+ * Thread-safe.
  */
 public final class PeerBlobs implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(PeerBlobs.class);
@@ -36,10 +37,15 @@ public final class PeerBlobs implements AutoCloseable {
     private final DiskBlobStore disk;
     private final LongSupplier nanos;
 
-    /** Serves other nodes. Its tasks never call another node, so two nodes cannot wait for each other. */
+    /**
+     * Runs the read and write requests of other nodes. Its tasks never call another node, so two nodes cannot deadlock.
+     */
     private final ExecutorService executor = BlockingCalls.newExecutor("upload-peer", 4);
 
-    /** The blobs that await their next piece. A task removes its entry while it writes. */
+    /**
+     * The partly received blobs, by name. An entry is removed while a chunk is being written to it, and put back if
+     * more chunks are expected.
+     */
     private final Map<String, Incoming> incoming = new ConcurrentHashMap<>();
 
     private record Incoming(DiskBlobStore.Staged staged, long lastNanos) {}
@@ -119,7 +125,10 @@ public final class PeerBlobs implements AutoCloseable {
         }
     }
 
-    /** Returns the hash of the blob after its last piece, and nothing before. */
+    /**
+     * Writes one chunk of a blob that another node sends. Returns the blob's hash after the last chunk, and an empty
+     * array after any other.
+     */
     private byte[] serveWrite(Piece piece) throws IOException {
         Incoming previous = incoming.remove(piece.blob());
         if (previous == null && (piece.offset() != 0 || incoming.size() >= MAX_INCOMING_BLOBS)) {

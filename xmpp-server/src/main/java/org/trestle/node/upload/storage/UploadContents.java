@@ -29,7 +29,7 @@ import org.trestle.store.blob.VerifyingInputStream;
 
 /** Makes the content of a new upload durable, and reads content from wherever it is. All methods block. Thread-safe. */
 public final class UploadContents {
-    /** The number of nodes that hold a file which is not in the bucket. A single node holds one copy. */
+    /** The number of nodes that keep a copy of a file that is not in S3. A one-node cluster keeps only one copy. */
     static final int COPIES = 2;
 
     private static final Logger LOG = LoggerFactory.getLogger(UploadContents.class);
@@ -46,7 +46,7 @@ public final class UploadContents {
 
     private final SecureRandom random = new SecureRandom();
 
-    /** One place that may have a copy. */
+    /** A location from which a file's content may be readable: the local disk, the S3 bucket or another node. */
     interface Source {
         InputStream open(long offset) throws IOException;
     }
@@ -149,7 +149,11 @@ public final class UploadContents {
         return offset == 0 ? new VerifyingInputStream(content, upload.size(), file.sha256()) : content;
     }
 
-    /** Returns the places to try, nearest first. The last ones are not known to have a copy, but may have one after a restore. */
+    /**
+     * Returns the locations from which to try reading a file, in order: the local disk, the S3 bucket, the recorded
+     * holders, and then the other nodes. The other nodes are included because they may have a copy after a restore from
+     * a backup.
+     */
     List<Source> sources(UploadRecord upload, UploadRecord.Stored known) {
         UploadRecord current = store.get(upload.id());
         UploadRecord.Stored file =

@@ -46,12 +46,12 @@ public final class UploadMaintenance implements AutoCloseable {
     private long nextBucketScanNanos;
 
     /**
-     * What the latest pass has found.
+     * The result of the latest maintenance pass over all uploaded files.
      *
-     * @param underReplicated the files that had fewer copies than they should
-     * @param failed the files that this node should have copied, but could not
+     * @param underReplicated the number of files with too few copies
+     * @param failed the number of files that this node failed to copy
      * @param reason the cause of one of these failures
-     * @param hasSpace whether this node's disk can take a file of the maximum size
+     * @param hasSpace whether this node's disk has space for a file of the maximum size
      */
     public record Health(int underReplicated, int failed, String reason, boolean hasSpace) {}
 
@@ -94,7 +94,8 @@ public final class UploadMaintenance implements AutoCloseable {
     private void schedule() {
         if (queued.compareAndSet(false, true)) {
             BlockingCalls.submit(executor, this::run).whenComplete((ran, failure) -> {
-                // The alarm for a lost quorum already explains a failure of a node that is not serving.
+                // Report a failure only while this node is serving. Otherwise, the alarm for the lost quorum already
+                // explains it.
                 if (failure != null && cluster.serving() && !executor.isShutdown()) {
                     monitor.failed(failure);
                 } else if (failure == null && ran) {
@@ -108,7 +109,7 @@ public final class UploadMaintenance implements AutoCloseable {
         return health;
     }
 
-    /** Does what is due, and returns whether that included a pass. */
+    /** Runs the maintenance tasks that are due. Returns whether they included a pass over all files. */
     private boolean run() throws IOException {
         queued.set(false);
         contents.peers.discardAbandoned();
@@ -116,7 +117,8 @@ public final class UploadMaintenance implements AutoCloseable {
             return false;
         }
         long now = timers.nanos();
-        // A change of either value means that a node has failed, has returned, or has been down for long.
+        // Capture which nodes are up. If this differs from the last pass, a node has failed, returned or exceeded the
+        // holder timeout, and a new pass is due.
         List<Object> alive = List.of(repairer.aliveNodes(), cluster.status().votersUp());
         boolean due = passWanted.getAndSet(false) || now - nextPassNanos >= 0 || !alive.equals(aliveAtLastPass);
         if (due) {
@@ -163,7 +165,7 @@ public final class UploadMaintenance implements AutoCloseable {
         String reason = "";
         for (Iterator<UploadRecord> all = contents.store.all().iterator();
                 all.hasNext() && cluster.serving() && !executor.isShutdown(); ) {
-            // Copying takes time, so the snapshot's record may be out of date.
+            // Read the record again, because it may have changed while earlier files in the snapshot were being copied.
             UploadRecord upload = contents.store.get(all.next().id());
             if (upload != null
                     && upload.state() instanceof UploadRecord.Stored file

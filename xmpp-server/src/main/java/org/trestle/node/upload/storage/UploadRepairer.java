@@ -19,18 +19,22 @@ import org.trestle.store.blob.NoSpaceException;
 import org.trestle.store.blob.VerifyingInputStream;
 
 /**
- * Brings the copies of each file to where they belong: on two nodes, or in the bucket. Every node does its own part, one
- * file at a time, and a conditional commit settles races. A copy is always complete before the record names it, and is
- * deleted only after the record has stopped naming it. Confined to the maintenance thread.
+ * Repairs the replication of uploaded files, so that each is on two nodes or in the S3 bucket. Every node runs a
+ * repairer, one file at a time, and conditional commits resolve races between them. A copy is listed in the file's
+ * record only after it is complete, and is deleted only after the record no longer lists it. Confined to the
+ * maintenance thread.
  */
 final class UploadRepairer {
-    /** A node that is down for longer than this loses its files to the others. A restart takes less time. */
+    /** How long a node may be down before its files are copied to other nodes. It is longer than a restart takes. */
     static final Duration HOLDER_TIMEOUT = Duration.ofMinutes(1);
 
     private final UploadContents contents;
     private final Cluster cluster;
 
-    /** For each file that lacks a copy, the number of passes in which it has lacked one. */
+    /**
+     * For each under-replicated file, by upload ID, the number of maintenance passes during which it has been
+     * under-replicated.
+     */
     private Map<String, Integer> waited = new HashMap<>();
 
     private Map<String, Integer> stillWaiting = new HashMap<>();
@@ -41,7 +45,10 @@ final class UploadRepairer {
         this.cluster = contents.cluster;
     }
 
-    /** Returns the voting members whose copies count. */
+    /**
+     * Returns the voting members that are up, or were heard from within {@link #HOLDER_TIMEOUT}. Only copies on these
+     * nodes count as replicas.
+     */
     Set<NodeId> aliveNodes() {
         return cluster.status().peers().stream()
                 .filter(peer -> peer.voting()
@@ -70,7 +77,10 @@ final class UploadRepairer {
         return file.holders().stream().filter(alive::contains).toList();
     }
 
-    /** Does this node's part for one file. */
+    /**
+     * Performs the repair step, if any, that this node is responsible for on one file: fetching a copy, moving it to
+     * the S3 bucket, or updating the file's record.
+     */
     void repair(UploadRecord upload, UploadRecord.Stored file) throws IOException {
         NodeId self = cluster.self();
         List<NodeId> holders = liveHolders(file);
@@ -88,7 +98,8 @@ final class UploadRepairer {
             }
         } else if (holders.size() < wantedCopies() && isOwnTurn(upload, file, holders)) {
             ensureLocalCopy(upload, file);
-            // A node that is down stays in the record for as long as its copy is needed, because it may return.
+            // If the file still has too few live copies, keep the nodes that are down in its list of holders, because
+            // they may return with their copies.
             List<NodeId> now = new ArrayList<>(
                     holders.size() + 1 < UploadContents.COPIES ? membersAmong(file.holders()) : holders);
             now.add(self);
@@ -108,7 +119,11 @@ final class UploadRepairer {
         return contents.members().stream().filter(nodes::contains).toList();
     }
 
-    /** The highest-ranked nodes copy first. With each pass that changes nothing one more node tries, because a disk may be full. */
+    /**
+     * Returns whether this node should fetch a missing copy of the file. The nodes that rank highest for this file try
+     * first. After each pass in which the copy is still missing, one more node tries, because the earlier ones may have
+     * full disks.
+     */
     private boolean isOwnTurn(UploadRecord upload, UploadRecord.Stored file, List<NodeId> holders) throws IOException {
         int passes = waited.getOrDefault(upload.id(), 0);
         stillWaiting.put(upload.id(), passes + 1);

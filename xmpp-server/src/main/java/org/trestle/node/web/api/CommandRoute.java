@@ -61,8 +61,8 @@ public final class CommandRoute implements JsonRoute {
     }
 
     /**
-     * Returns whether the command accepts POST. A read-only command does if it takes a file, which does not fit in a
-     * URL.
+     * Returns whether the command accepts POST. All modifying commands do. A read-only command does only if it takes a
+     * file, which does not fit in a URL.
      */
     public static boolean takesBody(ConsoleCommand<?> verb) {
         return !isReadOnly(verb)

@@ -4,7 +4,10 @@ import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.util.JsonGeneratorDelegate;
 import java.io.IOException;
 
-/** Marks every type except the top-level one as nullable, because unset fields are written as null. */
+/**
+ * Writes a JSON schema in which every type except the top-level one is marked nullable, because responses write unset
+ * fields as null.
+ */
 final class NullableSchemaGenerator extends JsonGeneratorDelegate {
     private boolean nested;
 
