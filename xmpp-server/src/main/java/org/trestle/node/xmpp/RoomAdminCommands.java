@@ -111,7 +111,8 @@ public final class RoomAdminCommands {
                         "lists rooms; --search: a part of the address; --sort: size (the largest first; the default) or address",
                         PAGE,
                         RoomAdminCommands::list),
-                // Real JIDs of occupants are shown only to operators who may change the server.
+                // This command requires write permission although it changes nothing, because it shows the occupants'
+                // real JIDs.
                 CommandDefinition.change(
                         "xmpp room show",
                         "<room>",
@@ -267,7 +268,8 @@ public final class RoomAdminCommands {
     private static String text(Details room) {
         StringBuilder text = new StringBuilder(line(room.summary()));
         if (!room.name().isEmpty()) {
-            // Users choose the name, so it must not be able to control the operator's terminal.
+            // Replace control characters: users choose the room name, and could otherwise inject escape sequences into
+            // the operator's terminal.
             text.append("Name: " + room.name().replaceAll("[\\p{Cc}\\p{Cf}\\p{Zl}\\p{Zp}]", "?") + "\n");
         }
         text.append("Access: " + (room.listed() ? "public" : "hidden") + (room.membersOnly() ? ", members only" : "")

@@ -103,8 +103,9 @@ public final class RosterImportCommands {
     }
 
     /**
-     * Adds the subscriptions of one line in both directions and returns null, or adds nothing and returns an error. The
-     * error never quotes the line, because the operator may have given the password file by mistake.
+     * Parses one CSV line and adds its mutual subscriptions to {@code wanted}. Returns null on success; otherwise adds
+     * nothing and returns an error message. The message never quotes the line, because the operator may have given a
+     * password file by mistake.
      */
     private @Nullable String read(CsvTable table, CsvRow row, Map<BareJid, Set<BareJid>> wanted) {
         if (row.error() != null) {
@@ -146,8 +147,8 @@ public final class RosterImportCommands {
     }
 
     /**
-     * Returns whether a column holds a contact. If the header names contact columns, these and any columns beyond the
-     * header do; otherwise all columns do.
+     * Returns whether a CSV column holds a contact. If the header labels no column as a contact, every column does.
+     * Otherwise, the labelled columns and any columns beyond the end of the header do.
      */
     private static boolean isContact(CsvTable table, int column) {
         return table.columnNamed(RosterImportCommands::contact) < 0

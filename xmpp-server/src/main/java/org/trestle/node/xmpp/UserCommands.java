@@ -80,7 +80,8 @@ public final class UserCommands {
         }
         String domain = jid.substring(jid.indexOf('@') + 1);
         if (!settings.domainNames().contains(domain)) {
-            // The domain may have just been added through another node.
+            // Catch up with the Raft log before treating the domain as unknown, because it may have just been added
+            // through another node.
             ReadBarrier.await(cluster, request);
         }
         String password = request.secret(PASSWORD_FILE, "password", true);

@@ -168,7 +168,7 @@ final class OpenApiWriter {
         json.writeEndObject();
         List<Usage.Parameter> required =
                 parameters(command).stream().filter(Usage.Parameter::required).toList();
-        if (!required.isEmpty()) { // OpenAPI 3.0 does not allow an empty list.
+        if (!required.isEmpty()) { // The "required" list is written only if it has entries, because OpenAPI 3.0 does not allow it to be empty.
             json.writeArrayFieldStart("required");
             for (Usage.Parameter parameter : required) {
                 json.writeString(parameter.field());

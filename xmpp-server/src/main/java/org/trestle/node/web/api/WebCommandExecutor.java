@@ -11,8 +11,8 @@ import java.util.function.Supplier;
 import org.trestle.node.console.ConsoleCommand;
 
 /**
- * Runs commands, which may block, on bounded thread pools. Modifying commands can take minutes, so read-only commands
- * have a separate pool and can report progress meanwhile. When a queue is full, the result fails with
+ * Runs console commands for HTTP requests on two bounded thread pools. Read-only commands have their own pool, so they
+ * stay responsive while modifying commands run for minutes. When a pool's queue is full, the result fails with
  * {@link RejectedExecutionException}.
  */
 public final class WebCommandExecutor implements AutoCloseable {

@@ -28,10 +28,16 @@ public final class RequestBodyParser {
 
     private static final String JSON = "application/json";
 
-    /** Editors and shells add a byte order mark and a final line break to a file. An encoded form contains neither. */
+    /**
+     * Matches a leading byte order mark or a trailing line break. Editors and shells add these when a form body comes
+     * from a file; they are never part of a URL-encoded form.
+     */
     private static final Pattern FILE_PADDING = Pattern.compile("\\A\\xef\\xbb\\xbf|\\r?\\n\\z");
 
-    /** A secret that is followed by an empty field probably ends with an ampersand that the sender did not encode. */
+    /**
+     * Matches a password, secret or key field that is followed by an empty field. The secret then probably ends with an
+     * ampersand that the sender did not encode.
+     */
     private static final Pattern CUT_SECRET = Pattern.compile("(?i)(password|secret|key)=[^&]*+&(&|\\z)");
 
     private static final JsonFactory FACTORY = new JsonFactory();

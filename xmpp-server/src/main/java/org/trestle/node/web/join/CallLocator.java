@@ -45,7 +45,8 @@ public final class CallLocator {
     }
 
     /**
-     * Returns all responses in order of precedence. It never fails: a missing response is included as {@code SILENT}.
+     * Asks the call bridges on all nodes about a call, and returns their responses with the most favorable first. The
+     * stage never fails: a missing response is included as {@code SILENT}.
      */
     CompletionStage<List<CallLookupResponse>> ask(CallLookupRequest question) {
         byte[] payload = TextRows.encode(List.of(question.row()));
@@ -53,7 +54,7 @@ public final class CallLocator {
         ClusterStatus now = status.get();
         for (Peer node : now.peers()) {
             if (!node.up()) {
-                continue; // The call bridges of a node that is down reconnect to another node.
+                continue; // Skip a node that is down; its call bridges reconnect to another node and are asked there.
             }
             nodes.add(
                     node.id().equals(now.self())

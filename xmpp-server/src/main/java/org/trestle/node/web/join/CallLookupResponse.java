@@ -21,7 +21,7 @@ record CallLookupResponse(String bridge, Kind kind, String call, String text) {
     /** The maximum length of a call name that is shown to guests. */
     private static final int MAX_NAME_CHARS = 200;
 
-    /** The possible outcomes, in descending order of precedence. */
+    /** The possible outcomes of a call lookup. If several bridges respond, the outcome that is declared first wins. */
     enum Kind {
         /** The guest is admitted. */
         WELCOME,

@@ -8,22 +8,28 @@ import org.trestle.net.peer.AddressScope;
 import org.trestle.net.peer.ConnectionPeer;
 
 /**
- * The nodes to which a browser can fail over. All nodes are assumed to serve HTTPS on the port that the browser used
- * for this one.
+ * The other nodes to which a browser can fail over. All nodes are assumed to serve HTTPS on the port that the browser
+ * used for this one.
  *
  * @param hosts supplies the names or addresses of the other nodes that are up
- * @param published supplies the names under which the edges are reached
+ * @param published supplies the public host names of the edge proxies
  */
 public record FailoverHosts(Supplier<List<String>> hosts, Supplier<List<String>> published) {
-    /** Limits the size of the page's Content-Security-Policy header. */
+    /**
+     * The maximum number of edge proxy host names that are offered to a browser. It limits the size of the page's
+     * Content-Security-Policy header.
+     */
     private static final int MAX_PUBLISHED_HOSTS = 8;
 
     public FailoverHosts(Supplier<List<String>> hosts) {
         this(hosts, List::of);
     }
 
-    /** Returns each host with its port, formatted for use in a URL. Internal hosts are offered only to a browser that has itself
-     * connected directly to an internal host, and the client of an edge gets only the published names. */
+    /**
+     * Returns the failover hosts for this request's browser, each as host and port for use in a URL. A browser that
+     * came through an edge proxy gets only the edges' public names. Internal hosts are included only if the browser
+     * connected directly to an internal host.
+     */
     public List<String> seenFrom(HttpRequest request) {
         String requestedHost = request.host();
         int colon = requestedHost.indexOf(':', requestedHost.indexOf(']') + 1);

@@ -18,7 +18,10 @@ final class JoinRateLimiter {
     /** The limit per address for all requests, including successful ones, each of which creates an account. */
     static final FailureRate TOTAL_PER_ADDRESS = new FailureRate(200, Duration.ofSeconds(10));
 
-    /** The limit per edge for new guest accounts. A stolen edge could evade the limits per address by reporting false ones. */
+    /**
+     * The rate limit for new guest accounts through one edge proxy. It is needed because a compromised edge could evade
+     * the per-address limits by reporting false client addresses.
+     */
     static final FailureRate GUESTS_PER_EDGE = new FailureRate(2000, Duration.ofMillis(100));
 
     private static final int MAX_TRACKED_ADDRESSES = 50_000;
@@ -36,13 +39,17 @@ final class JoinRateLimiter {
     }
 
     /**
-     * Starts an attempt from an address. {@code take} counts the attempt and returns whether it is within the limit.
+     * Starts a join attempt from the peer's address. The caller then calls {@code take} on the result, which counts the
+     * attempt and returns whether it is within the limit.
      */
     LoginRateLimiter.Attempt begin(ConnectionPeer peer) {
         return attempts.begin(peer.client().getAddress(), peer.edge());
     }
 
-    /** Counts a new guest account against the limit of the client's edge, and returns whether it is within that limit. */
+    /**
+     * Counts a new guest account against the rate limit of the edge proxy through which the client connected. Returns
+     * whether the account is within that limit.
+     */
     boolean admitsGuest(ConnectionPeer peer) {
         String edge = peer.edge();
         return edge == null || guestsPerEdge.begin(null).tryAcquire(edge);

@@ -7,8 +7,8 @@ import java.util.stream.Collectors;
 import org.trestle.xmpp.feature.calls.live.AdmissionResult;
 
 /**
- * The reason for a rejection that is disclosed to a guest. It reveals that a call exists only to guests who know the
- * passcode.
+ * The reason that is shown to a guest who cannot join a call. A guest without the right passcode cannot tell from it
+ * whether the call exists.
  */
 enum JoinRejection {
     /** The call does not exist, or the passcode is wrong. */
@@ -52,7 +52,11 @@ enum JoinRejection {
         };
     }
 
-    /** @param answers the responses in order of precedence, none of which admits the guest */
+    /**
+     * Returns the rejection to show to the guest.
+     *
+     * @param answers the call bridges' responses, the most favorable first; none of them admits the guest
+     */
     static JoinRejection of(List<CallLookupResponse> answers) {
         if (answers.isEmpty()) {
             return SERVICE;

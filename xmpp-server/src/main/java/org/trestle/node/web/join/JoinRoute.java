@@ -138,7 +138,7 @@ public final class JoinRoute implements JsonRoute {
             return joinSpace(request, number, space, lookup.guest() + "@" + domain.get());
         }
         if (objection != null) {
-            attempt.failed(); // Counting the failure before the lookup keeps parallel guesses within the limit.
+            attempt.failed(); // Count the failure before the asynchronous lookup below, so that parallel guesses cannot exceed the rate limit.
         }
         // If a space has refused the guest, the call bridges are still queried, as for an unknown call ID. Neither the
         // response nor its timing then reveals that the space exists.
@@ -180,7 +180,11 @@ public final class JoinRoute implements JsonRoute {
         });
     }
 
-    /** @param admitted null for a call on a third-party bridge, which needs no ticket */
+    /**
+     * Creates the guest account and builds the response to the join request.
+     *
+     * @param admitted the guest's admission to a space; null for a call on a third-party bridge
+     */
     private CompletionStage<HttpAnswer> createGuest(
             HttpRequest request,
             SupportReference number,
@@ -259,8 +263,8 @@ public final class JoinRoute implements JsonRoute {
     }
 
     /**
-     * Logs and refuses a request that exceeds the rate limit. The log is rate limited per statement, so a separate
-     * statement keeps a flood of these requests from suppressing the log lines of other refusals.
+     * Logs and refuses a request that exceeds the rate limit. It uses its own log statement because logging is rate
+     * limited per statement. A flood of such requests then cannot suppress the log lines of other refusals.
      */
     private static HttpAnswer rateLimited(HttpRequest request, SupportReference number) {
         LOG.warn(

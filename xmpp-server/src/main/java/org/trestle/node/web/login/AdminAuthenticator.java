@@ -69,7 +69,10 @@ public final class AdminAuthenticator {
         this.errors = errors;
     }
 
-    /** Returns an authenticator with the same sessions and rate limits whose errors have this format instead of JSON. */
+    /**
+     * Returns an authenticator that shares this one's sessions and rate limits, but reports errors in {@code format}
+     * instead of JSON.
+     */
     public AdminAuthenticator withErrorFormat(ErrorFormat format) {
         return new AdminAuthenticator(this, format);
     }

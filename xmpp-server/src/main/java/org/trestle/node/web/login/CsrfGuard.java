@@ -7,8 +7,8 @@ import org.trestle.net.http.HttpRequest;
 /** Detects cross-site request forgery (CSRF). */
 final class CsrfGuard {
     /**
-     * Trestle's pages send this header with the value 1. A page from another origin would need CORS permission, which
-     * is never granted.
+     * The header that marks a request as coming from Trestle's own pages, which send it with the value 1. A page from
+     * another origin cannot send it without CORS permission, which is never granted.
      */
     static final String CSRF_HEADER = "x-trestle";
 

@@ -39,7 +39,10 @@ final class WebSessionStore {
     /** The maximum number of sessions per account, so that one account cannot evict the sessions of others. */
     static final int MAX_SESSIONS_PER_ACCOUNT = 50;
 
-    /** The table of sessions by token hash. The leading dot excludes it from comparisons between clusters. */
+    /**
+     * The name of the replicated table of sessions, keyed by token hash. The leading dot marks it as a table that is
+     * ignored when the contents of two clusters are compared.
+     */
     static final String TABLE = ".page-sessions";
 
     private static final ByteFormat FORMAT = new ByteFormat(1);
@@ -50,7 +53,7 @@ final class WebSessionStore {
     private final InstantSource clock;
     private final SecureRandom random = new SecureRandom();
     private final Map<String, Session> localSessions =
-            new LinkedHashMap<>(); // The sessions are kept in the order in which they expire.
+            new LinkedHashMap<>(); // localSessions keeps insertion order, which is also the order of expiry.
 
     /**
      * A login session.
@@ -121,8 +124,8 @@ final class WebSessionStore {
     }
 
     /**
-     * Creates a session that is stored only on this node. It never reuses the token of an attempt to store the session
-     * in the cluster, because a commit that timed out may still be applied later.
+     * Creates a session that is stored only on this node. It always gets a new token, even after a failed attempt to
+     * replicate the session, because a commit that timed out may still be applied later.
      */
     private NewSession beginLocally(Session session) {
         String token = token();

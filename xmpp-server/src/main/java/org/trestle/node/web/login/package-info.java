@@ -16,7 +16,7 @@
  *     It is valid on all nodes, unless it was created without a quorum, which {@code note} then reports.
  * <li>{@code GET /api/login} returns the same object to a caller who is logged in, and 401 otherwise.
  * <li>Every request from a page has the header {@code X-Trestle: 1}. A modifying request without this header or a
- *     same-origin {@code EventOrigin} header is rejected as possible CSRF. The header also suppresses the browser's password
+ *     same-origin {@code Origin} header is rejected as possible CSRF. The header also suppresses the browser's password
  *     dialog.
  * </ul>
  *

@@ -62,8 +62,8 @@ final class PageFile {
     }
 
     /**
-     * Serves a page that also connects to other nodes. It is always sent in full because its policy lists the current
-     * nodes.
+     * Serves a page whose Content Security Policy also allows connections to other nodes. The response is never 304,
+     * because the list of nodes in that header may have changed.
      *
      * @param others additional {@code connect-src} sources, such as {@code wss://xmpp2.example.com:8443}
      */

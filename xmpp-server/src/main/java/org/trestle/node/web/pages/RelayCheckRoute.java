@@ -35,7 +35,8 @@ public final class RelayCheckRoute implements JsonRoute {
 
     /**
      * @param open whether the route is available without a login
-     * @param outside selects the addresses outside the firewall, from which the relay ports can be tested
+     * @param outside tests whether a client address is outside the firewall, so that the client can test the relay
+     *     ports
      */
     public RelayCheckRoute(
             ClusterRelays relays, AdminAuthenticator administrators, boolean open, Predicate<InetAddress> outside) {

@@ -84,7 +84,10 @@ public final class ApiV1OpenApiWriter {
         json.writeEndObject();
     }
 
-    /** All fields are strings, because the empty string unsets a field of any type. */
+    /**
+     * Writes the schema of a form request body. Every field is declared as a string, because the empty string unsets a
+     * field of any type.
+     */
     private void form(List<String> fields) throws IOException {
         json.writeObjectFieldStart("requestBody");
         json.writeObjectFieldStart("content");

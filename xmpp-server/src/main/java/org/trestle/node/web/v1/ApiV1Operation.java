@@ -63,7 +63,7 @@ public enum ApiV1Operation {
     private final String subPath;
     private final String summary;
 
-    @SuppressWarnings("ImmutableEnumChecker") // The constructor stores an unmodifiable copy.
+    @SuppressWarnings("ImmutableEnumChecker") // The warning is suppressed because the constructor stores an unmodifiable copy of the list.
     private final List<String> fields;
 
     ApiV1Operation(String method, String subPath, String summary) {
@@ -116,7 +116,10 @@ public enum ApiV1Operation {
                         method, onPath.stream().map(ApiV1Operation::method).collect(Collectors.joining(", "))));
     }
 
-    /** Ignores letter case, because existing scripts write both {@code coSpaces} and {@code cospaces}. */
+    /**
+     * Returns whether the path segments match this operation. Case is ignored, because existing scripts write both
+     * {@code coSpaces} and {@code cospaces}.
+     */
     private boolean matches(List<String> segments) {
         List<String> pattern = List.of(subPath.split("/"));
         if (pattern.size() != segments.size()) {

@@ -71,8 +71,8 @@ record ApiV1Request(
     /**
      * Returns the form fields, after checking that the operation accepts each of them.
      *
-     * @param unsupported fields of Cisco Meeting Server that Trestle lacks. Scripts send them with an empty value to unset
-     *     them, so only other values are refused
+     * @param unsupported fields of Cisco Meeting Server that Trestle lacks. They are accepted if empty, because scripts
+     *     send an empty value to unset them, and are refused otherwise
      */
     Map<String, String> fields(Set<String> unsupported) throws ApiV1Exception {
         for (String name : request.query().keySet()) {
@@ -113,8 +113,9 @@ record ApiV1Request(
     }
 
     /**
-     * Returns whether any of these query parameters has a value. A filter on something that Trestle lacks, such as a tenant,
-     * must select nothing; otherwise a script that deletes the spaces of one tenant would delete all spaces.
+     * Returns whether any of these query parameters has a value. Callers use it to return an empty list for a filter
+     * that Trestle does not support, such as a tenant. If the filter were ignored, a script that deletes one tenant's
+     * spaces would delete all spaces.
      */
     boolean filtersBy(String... parameters) {
         return Stream.of(parameters).map(request::parameter).anyMatch(value -> value != null && !value.isEmpty());

@@ -60,7 +60,10 @@ final class CallsResource {
         return XmlResponses.created(NAME, call.id());
     }
 
-    /** Each participant has exactly one call leg, and one bridge hosts all participants, so none of them is remote. */
+    /**
+     * Returns the details of a call. The number of call legs equals the number of participants, and no participant is
+     * remote, because one bridge hosts the whole call.
+     */
     HttpAnswer get(ApiV1Request request) throws ApiV1Exception {
         LiveCall call = existing(request);
         long seconds =
@@ -101,7 +104,10 @@ final class CallsResource {
         return call;
     }
 
-    /** The call of a deleted space is listed without a name until its bridge ends it. */
+    /**
+     * Returns the name of the call's space. The name is empty if the space has been deleted and the bridge has not yet
+     * ended the call.
+     */
     private String name(LiveCall call) {
         Space space = services.spaces().find(call.space());
         return space == null ? "" : space.displayName();

@@ -23,7 +23,10 @@ final class SpacesResource {
 
     private static final String NAME = "coSpaces";
 
-    /** These fields can imply access rules that Trestle would not enforce, so a value is refused rather than ignored. */
+    /**
+     * The Cisco Meeting Server fields that Trestle does not support. A value in one of them is refused rather than
+     * ignored, because it can imply access rules that would not be enforced.
+     */
     private static final Set<String> UNSUPPORTED =
             Set.of("tenant", "callProfile", "callLegProfile", "callBrandingProfile");
 
@@ -60,7 +63,7 @@ final class SpacesResource {
         Element.Builder element = summary(space);
         for (SpaceField field : SpaceField.values()) {
             String value = switch (field) {
-                case NAME, URI, SECONDARY_URI, CALL_ID -> null; // summary() has already added these fields.
+                case NAME, URI, SECONDARY_URI, CALL_ID -> null; // The name, URIs and call ID are skipped above, because summary() has already added them.
                 case PASSCODE, SECRET -> request.maySeeSecrets() ? space.get(field) : null;
                 case NON_MEMBER_ACCESS -> Boolean.toString(space.admitsNonMembers());
                 case OWNER_JID, CDR_TAG, DEFAULT_LAYOUT -> space.get(field);
@@ -118,7 +121,10 @@ final class SpacesResource {
         return LISTED.stream().map(space::get).filter(Objects::nonNull).collect(Collectors.joining("\n"));
     }
 
-    /** The name is present even if it is empty, because scripts pair the names in a list with the IDs by position. */
+    /**
+     * Builds the list entry for a space. The name element is included even if it is empty, because scripts pair the
+     * names and IDs in a list by position.
+     */
     private static Element.Builder summary(Space space) {
         Element.Builder element = XmlResponses.of("coSpace")
                 .attribute("id", space.id())

@@ -81,7 +81,9 @@ final class TurnServersResource {
         return XmlResponses.created(NAME, relay.id());
     }
 
-    /** Requires at least one of the two addresses, since each is the default for the other. */
+    /**
+     * Fails unless the server address or the client address is set. One is enough, because each defaults to the other.
+     */
     private static void requireAddress(Map<Field, String> values) throws ApiV1Exception {
         if (values.getOrDefault(Field.SERVER_ADDRESS, "").isEmpty()
                 && values.getOrDefault(Field.CLIENT_ADDRESS, "").isEmpty()) {

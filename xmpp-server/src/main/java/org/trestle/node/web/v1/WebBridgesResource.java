@@ -38,7 +38,10 @@ final class WebBridgesResource {
                 url -> element().child(GuestPolicy.URL, url).build()));
     }
 
-    /** Installation scripts create a web bridge, so a POST changes the existing object instead of failing. */
+    /**
+     * Handles a POST by updating the single existing web bridge. It does not fail, because installation scripts expect
+     * to create one.
+     */
     HttpAnswer create(ApiV1Request request) throws ApiV1Exception, ConsoleException {
         change(request);
         return XmlResponses.created(NAME, ID);
@@ -75,7 +78,7 @@ final class WebBridgesResource {
         Await.appliedEverywhere(services.cluster(), services.policy().change(request.fields(UNSUPPORTED)));
     }
 
-    /** Returns the origin of the join links, which is a default if the policy has no URL. */
+    /** Returns the base URL of join links: the URL in the guest policy, or the default if the policy has none. */
     private String url() {
         return services.links().page().replaceFirst("/join$", "");
     }

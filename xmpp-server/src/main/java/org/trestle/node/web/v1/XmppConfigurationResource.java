@@ -116,8 +116,8 @@ final class XmppConfigurationResource {
     }
 
     /**
-     * Returns the domain to set, or null if it is unchanged. Only the first domain can be set here, because a change
-     * would disconnect all users of the current one.
+     * Returns the domain to set, or null if it is unchanged. Fails if the server already has a different domain,
+     * because replacing it would disconnect all of its users.
      */
     private @Nullable String newDomain(@Nullable String text) throws ApiV1Exception {
         String present = domain();
