@@ -1,6 +1,9 @@
 package org.trestle.store;
 
-/** An operation at its place in the log. All values are equal on all nodes. */
+/**
+ * A store operation together with the sequence number and time that it received in the Raft log. All nodes see the same
+ * values.
+ */
 public interface AppliedOperation {
 
     StoreOperation operation();
@@ -12,8 +15,8 @@ public interface AppliedOperation {
     long time();
 
     /**
-     * Returns the ID that the record of an {@link StoreOperation.Append} has in one of its archives. The ID is
-     * unpredictable and never reused. Call this method only on the apply thread.
+     * Returns the ID, in the given archive, of the record that this {@link StoreOperation.Append} added. The ID is
+     * unpredictable and never reused. Call this method only on the thread that applies the Raft log.
      */
     String id(ArchiveName archive);
 }

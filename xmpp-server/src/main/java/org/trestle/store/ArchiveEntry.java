@@ -1,8 +1,8 @@
 package org.trestle.store;
 
 /**
- * Places a record in one archive.
+ * Names one archive to which a record is added.
  *
- * @param peer the normalized JID, bare or full, by which queries can filter; may be empty
+ * @param peer the normalized JID of the conversation partner, bare or full, by which queries can filter; may be empty
  */
 public record ArchiveEntry(ArchiveName archive, String peer) {}

@@ -14,7 +14,10 @@ import java.util.List;
 public record ArchivePage(List<ArchiveRecord> records, boolean complete, long total) {
     public static final long NOT_COUNTED = -1;
 
-    /** A page ends with the record that takes its payloads beyond this size. */
+    /**
+     * The size limit for the payloads of a page. The record that exceeds the limit is still included, and is the last
+     * one.
+     */
     public static final int MAX_BYTES = 512 << 10;
 
     public ArchivePage {

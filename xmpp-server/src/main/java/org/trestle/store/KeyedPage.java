@@ -6,13 +6,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * The result of a {@link KeyQuery}.
  *
- * @param version the version of the owner's records before the read, for {@link StoreWrite#ifUnchanged}. It also changes
- *     with the records of a few other owners
- * @param ownerBytes the size of all keyed records of the owner, as it counts towards the quota
- * @param complete false if the query's maximum or {@link #MAX_BYTES} ended the page before the last matching record
+ * @param version the version of the owner's records before the read, for {@link StoreWrite#ifUnchanged}. Several owners
+ *     share one version number, so a write for another owner can also change it
+ * @param ownerBytes the size of all keyed records of the owner, as counted towards the quota
+ * @param complete false if more records match but were cut off by the query's maximum or by {@link #MAX_BYTES}
  */
 public record KeyedPage(String owner, long version, long ownerBytes, List<KeyedRecord> records, boolean complete) {
-    /** A page ends with the record that takes its keys and values beyond this size. */
+    /**
+     * The size limit for the keys and values of a page. The record that exceeds the limit is still included, and is the
+     * last one.
+     */
     public static final int MAX_BYTES = 1 << 20;
 
     public KeyedPage {

@@ -9,7 +9,10 @@ package org.trestle.store;
  * @param time when the value was written, in milliseconds since 1970
  */
 public record KeyedRecord(String key, byte[] value, int size, long sequence, long time) {
-    /** The approximate size of a record's index rows. It also limits the number of records that fit into a quota. */
+    /**
+     * The bytes that each record is charged in addition to its key and value, roughly the size of its index rows. This
+     * charge also limits the number of records that fit into a quota.
+     */
     private static final int OVERHEAD_BYTES = 128;
 
     /** Returns how many bytes of its owner's quota a record takes. */

@@ -4,8 +4,9 @@ import java.util.concurrent.CompletionStage;
 import org.trestle.cluster.api.Subscription;
 
 /**
- * The cluster's bulk data. Thread-safe; no method blocks. A read completes on a thread of the store, so its dependent
- * actions must be short or move to another executor. It fails with a {@link StoreException}.
+ * The cluster's disk-based store for message archives and key-value records. Thread-safe; no method blocks. Reads
+ * complete on a thread of the store, so callbacks must be short or move to another executor. Failed reads complete with
+ * a {@link StoreException}.
  */
 public interface Store {
 

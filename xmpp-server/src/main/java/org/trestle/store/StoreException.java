@@ -12,7 +12,10 @@ public final class StoreException extends RuntimeException {
         QUOTA,
         /** The store has reached its total limit, or the disks are full: {@code resource-constraint}. */
         FULL,
-        /** The store is busy, has failed, or is incomplete and no other node answers: an error of type {@code wait}. */
+        /**
+         * The store cannot answer now: it is busy or has failed, or this node's replica is incomplete and no other node
+         * answers. Maps to a stanza error of type {@code wait}.
+         */
         UNAVAILABLE
     }
 

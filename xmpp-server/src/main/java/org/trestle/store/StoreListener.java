@@ -14,6 +14,9 @@ public interface StoreListener {
      */
     void applied(long index, List<AppliedOperation> operations);
 
-    /** Reports that this node has installed a snapshot, and that listeners will not see the commands it replaced. */
+    /**
+     * Called when this node has installed a Raft snapshot. The listener will never see the operations that the snapshot
+     * covers.
+     */
     default void skipped() {}
 }

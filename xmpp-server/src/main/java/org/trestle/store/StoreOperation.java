@@ -46,8 +46,8 @@ public sealed interface StoreOperation {
     record Expire(long before) implements StoreOperation {}
 
     /**
-     * Removes the records that are older than {@code before} and have numbers up to {@code through} from the nodes' copies
-     * only. They stay in their archives, because an external database has them.
+     * Evicts the records that are older than {@code before} and have sequence numbers up to {@code through} from the
+     * nodes' disks. They remain part of their archives, and are read from the external database from then on.
      */
     record Evict(long before, long through) implements StoreOperation {}
 
@@ -62,6 +62,8 @@ public sealed interface StoreOperation {
     /** Deletes everything, before a backup is restored. */
     record Clear() implements StoreOperation {}
 
-    /** Reaches the {@link StoreListener}s of all nodes and is not stored. */
+    /**
+     * A message that is delivered through the Raft log to the {@link StoreListener}s of all nodes, but is not stored.
+     */
     record Notice(String topic, byte[] payload) implements StoreOperation {}
 }

@@ -6,11 +6,15 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
 
 /**
- * Collects operations that take effect atomically and in order, together with the table writes of one {@link Change}.
- * Commit that change like any other; for a client's stanza, use {@code ResumptionHooks.commit}. Not thread-safe.
+ * Collects store operations that take effect atomically and in order, together with the replicated table writes of one
+ * {@link Change}. Add the operations to the change with {@link #addTo}, and then commit the change; for a client's
+ * stanza, commit it with {@code ResumptionHooks.commit}. Not thread-safe.
  */
 public interface StoreWrite {
-    /** The maximum encoded size of the operations of one write. It leaves room for table writes in one command. */
+    /**
+     * The maximum encoded size of the operations of one write. It leaves room for table writes in the same Raft log
+     * entry.
+     */
     int MAX_BYTES = 480 << 10;
 
     int MAX_OPERATIONS = 10_000;
@@ -18,18 +22,20 @@ public interface StoreWrite {
     StoreWrite add(StoreOperation operation);
 
     /**
-     * Makes the write conditional: it is not applied if the owner's keyed records may have changed since the page was
-     * read, and the caller then reads again and retries. This also enforces the owner's quota, to which the records in
-     * the page are credited if the write replaces or deletes them. Pass all pages on which the write is based.
+     * Makes the write conditional on the owner's keyed records being unchanged since {@code page} was read. If the
+     * commit is not applied, the caller reads again and retries. Pass every page on which the write is based.
+     *
+     * <p>The write is then also checked against the owner's quota. Records in these pages that the write replaces or
+     * deletes count as freed space.
      */
     StoreWrite ifUnchanged(KeyedPage page);
 
     /**
-     * Adds the operations to a change. Several writes may be added to one change, if at most one of them concerns keyed
-     * records or deletes an owner.
+     * Adds this write's operations to a change. Several writes may be added to one change, but at most one of them may
+     * modify keyed records or delete an owner.
      *
      * @throws StoreException if a quota or limit refuses the write, or the store is not available; the change is then
-     *     unmodified. Deletions and notices are never refused for lack of space
+     *     unmodified. Deletions and {@link StoreOperation.Notice} operations are never refused for lack of space
      */
     void addTo(Change.Builder change);
 

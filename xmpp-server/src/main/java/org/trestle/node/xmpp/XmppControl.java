@@ -56,7 +56,9 @@ public interface XmppControl extends XmppServiceToggle {
     @Nullable
     String drainedTo();
 
-    /** Drains clients and call bridges to other nodes, a few at a time; null cancels the drain. */
+    /**
+     * Moves the connected clients and call bridges to other nodes, a few at a time. A null argument cancels the drain.
+     */
     void evacuate(@Nullable RedirectTargets elsewhere) throws ConsoleException;
 
     /** Returns the streams that are still open on this node. */

@@ -44,7 +44,8 @@ public final class XmppController implements XmppControl {
         }
         settingsSubscription =
                 dependencies.settings().watch(() -> dependencies.changes().submit(this::reloadKeys));
-        // The READY log line is queued behind this task, so the ports are open when that line appears.
+        // When the node starts serving, queue a task that waits for the XMPP ports to open. The READY log line is
+        // queued behind that task, so it appears only once the ports are open.
         serving = dependencies
                 .cluster()
                 .onServing(serves -> dependencies.changes().submit(this::awaitPorts));

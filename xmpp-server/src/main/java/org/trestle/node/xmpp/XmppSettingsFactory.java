@@ -71,7 +71,7 @@ public final class XmppSettingsFactory {
         }
     }
 
-    /** Returns the budgets that XMPP shares with the other ports of the node. */
+    /** Returns the memory limits for network buffers, which XMPP shares with the node's other ports. */
     public BufferBudgets buffers() {
         return buffers;
     }

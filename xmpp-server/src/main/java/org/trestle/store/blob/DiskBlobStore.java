@@ -52,7 +52,10 @@ public final class DiskBlobStore implements BlobStore {
         DurableFiles.deleteTree(directory.resolve(INCOMING));
     }
 
-    /** Returns the free space of a file system, less a reserve for other data: a tenth of it, from 256 MiB to 4 GiB. */
+    /**
+     * Returns a measure of the file system's free space minus a reserve for other data. The reserve is a tenth of the
+     * file system's size, but at least 256 MiB and at most 4 GiB.
+     */
     public static FreeSpace aboveReserve(Path existing) throws IOException {
         FileStore disk = Files.getFileStore(existing);
         return () -> disk.getUsableSpace()

@@ -48,7 +48,7 @@ public final class S3BlobStore implements BlobStore {
                 .httpClient(new S3Transport(tls, body, bodyBytes))
                 .connectTimeout(CONNECT_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .readTimeout(IDLE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                .retryMaxAttempts(1) // A streamed body cannot be sent twice, so the callers retry.
+                .retryMaxAttempts(1) // Disable the S3 library's retries, because a streamed body cannot be sent twice. The callers retry instead.
                 .retryCondition(response -> false)
                 .retryException(failure -> false)
                 .build();
@@ -136,7 +136,8 @@ public final class S3BlobStore implements BlobStore {
         try {
             send(request(HttpMethod.DELETE, name)).close();
         } catch (NoSuchFileException absent) {
-            // Some servers report a missing object, although S3 itself does not.
+            // Deleting a missing object is not an error. Amazon S3 reports success for it, but some compatible servers
+            // answer 404.
         }
     }
 

@@ -53,7 +53,7 @@ record S3Transport(@Nullable SSLSocketFactory tls, @Nullable InputStream body, l
             InputStream stream = status < 400 ? connection.getInputStream() : connection.getErrorStream();
             InputStream content = stream == null ? InputStream.nullInputStream() : stream;
             Map<String, List<String>> fields = new HashMap<>(connection.getHeaderFields());
-            fields.remove(null); // The status line has no name.
+            fields.remove(null); // The null key, removed above, is where HttpURLConnection puts the status line.
             return new ResponseInputStream(content, status, fields, content);
         } catch (IOException | RuntimeException failure) {
             connection.disconnect();

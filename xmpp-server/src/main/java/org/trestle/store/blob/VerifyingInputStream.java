@@ -7,8 +7,8 @@ import java.security.NoSuchAlgorithmException;
 import java.util.HexFormat;
 
 /**
- * Checks the size and the SHA-256 hash of a stream. A mismatch fails the read that would return the last byte, so a
- * reader never receives damaged content completely.
+ * Verifies the size and the SHA-256 hash of a stream. On a mismatch, the read that would return the last byte throws
+ * instead, so a reader cannot mistake damaged content for a complete file.
  */
 public final class VerifyingInputStream extends InputStream {
     private final InputStream in;

@@ -21,7 +21,10 @@ public final class OperationCodec {
     private static final int NOTICE = 11;
     private static final int EVICT = 12;
 
-    /** Room for the names in a typical operation. */
+    /**
+     * The initial buffer size for encoding an operation without its payload. It is enough for the owner and archive
+     * names of a typical operation.
+     */
     private static final int HEADER_BYTES = 192;
 
     private OperationCodec() {}

@@ -9,9 +9,10 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.store.ArchiveName;
 
 /**
- * Converts between a record's position and its ID in one archive. An ID is one AES block under the cluster's secret key,
- * with 48 bits of time, 48 bits of sequence number and 32 bits of the archive's hash. It is therefore unique, cannot be
- * predicted (XEP-0313 section 3), and needs no index. Not thread-safe.
+ * Converts between a record's position (time and sequence number) and its ID in one archive. An ID is one AES block,
+ * encrypted with the cluster's secret key, that holds 48 bits of time, 48 bits of sequence number and 32 bits of the
+ * archive's hash. IDs are therefore unique and unpredictable (XEP-0313 section 3), and can be resolved without an
+ * index. Not thread-safe.
  */
 public final class RecordIds {
     private static final int BLOCK_BYTES = 16;
@@ -23,8 +24,8 @@ public final class RecordIds {
     private final Cipher decrypt;
     private final long hashSeed;
 
-    /** @param seed the cluster's {@code RecordHead.seed()} */
-    @SuppressWarnings("InsecureCryptoUsage") // ECB on a single block that never repeats is a pseudorandom permutation.
+    /** @param seed the cluster's secret random bytes, from which the AES key is taken; see {@code RecordHead.seed()} */
+    @SuppressWarnings("InsecureCryptoUsage") // ECB mode is safe here: each ID is a single block, and no two records encrypt the same plaintext.
     public RecordIds(byte[] seed) {
         SecretKeySpec key = new SecretKeySpec(seed, 0, BLOCK_BYTES, "AES");
         hashSeed = ByteBuffer.wrap(seed).getLong(BLOCK_BYTES);

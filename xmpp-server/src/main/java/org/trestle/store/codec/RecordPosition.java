@@ -1,11 +1,11 @@
 package org.trestle.store.codec;
 
 /**
- * The place of a record in its archives. Archives are ordered by time first, so that imported records take their place
- * among the others and time filters are ranges.
+ * The sort key of a record in its archives: first the time, then the sequence number. Sorting by time places imported
+ * records among the existing ones, and turns time filters into range scans.
  *
  * @param time milliseconds since 1970
- * @param sequence the number of the operation that added the record
+ * @param sequence the sequence number of the operation that added the record
  */
 public record RecordPosition(long time, long sequence) implements Comparable<RecordPosition> {
 

@@ -5,9 +5,10 @@ import java.util.zip.CRC32C;
 import org.trestle.store.StoreOperation;
 
 /**
- * An encoded operation with its number and time. The log feeds a store with these, and nodes copy them to each other.
+ * An encoded store operation with its sequence number and time. A node receives these from the Raft log, or from
+ * another node when it catches up.
  *
- * @param body the operation in the form of {@link OperationCodec}
+ * @param body the operation as encoded by {@link OperationCodec}
  */
 public record SequencedOperation(long sequence, long time, byte[] body) {
 

@@ -21,7 +21,10 @@ import org.trestle.store.replica.ReplicatedStore;
 import org.trestle.store.replica.StoreLimits;
 import org.trestle.store.sqlite.OperationBatch;
 
-/** Moves records from this node's copy into the database, and enforces the limits there. Its methods block. Thread-safe. */
+/**
+ * Copies archive records from this node's SQLite store to PostgreSQL, and enforces the retention and quotas for the
+ * archives in PostgreSQL. Its methods block. Thread-safe.
+ */
 final class ArchiveShipper {
     private static final int BATCH_BYTES = 512 << 10;
     private static final int RECORDS_PER_DELETION = 2_000;
@@ -45,9 +48,13 @@ final class ArchiveShipper {
         }
     }
 
-    /** Returns the number of the last operation in the database, after checking that this cluster may use it. */
+    /**
+     * Returns the sequence number of the last store operation that was copied to PostgreSQL. Throws if the database
+     * belongs to another cluster, or lacks records that the nodes have already evicted.
+     */
     long shipped(SqlSession sql, RecordHead head, boolean lock) throws SQLException {
-        // The horizon is read first, because it can pass a progress that was read earlier.
+        // Read the eviction horizon before the database's progress. In the opposite order, a concurrent eviction could
+        // move the horizon past the progress, and the database would wrongly appear to have lost records.
         EvictionHorizon horizon = EvictionHorizon.of(tables);
         ShippingProgress progress = ShippingProgress.read(sql, lock);
         String conflict = progress.conflict(head, horizon);
@@ -58,14 +65,16 @@ final class ArchiveShipper {
     }
 
     /**
-     * Ships the next batch, and returns the number of the last operation in the database. Any node may do this at any time.
-     * Throws {@link StoreException} if this node's copy is incomplete.
+     * Copies the next batch of store operations to PostgreSQL, and returns the sequence number of the last operation
+     * there. Any node may call this at any time. Throws {@link StoreException} if this node's replica of the store is
+     * incomplete.
      *
-     * @param timeout applies to each deletion, which may remove a whole archive
+     * @param timeout the timeout for each deletion, which may remove a whole archive
      */
     long shipBatch(PostgresDatabase database, RecordHead head, Duration timeout) throws SQLException {
         return database.transaction(sql -> {
-            // The server ends the transaction of a node that has frozen, which would otherwise keep the lock.
+            // Set timeouts so that PostgreSQL aborts the transaction of a paused node, which would otherwise hold the
+            // row lock indefinitely.
             sql.update("SET LOCAL idle_in_transaction_session_timeout = '30s'; SET LOCAL lock_timeout = '5s'");
             long shipped = shipped(sql, head, true);
             if (shipped >= head.sequence()) {
@@ -80,7 +89,10 @@ final class ArchiveShipper {
         });
     }
 
-    /** Commits deletions for the retention and the quota of the archives in the database, and returns whether any were due. */
+    /**
+     * Finds records in PostgreSQL that exceed the retention period or their archive's quota, and commits deletions for
+     * them through the Raft log. Returns whether there were any.
+     */
     boolean enforceLimits(PostgresDatabase database, Instant now) throws SQLException {
         StoreLimits limits = store.limits();
         long before = limits.retentionDays() == 0
@@ -97,12 +109,13 @@ final class ArchiveShipper {
     }
 
     /**
-     * Makes all nodes evict some records that are older than {@code before} and have numbers up to {@code through}, which the
-     * database must have. Returns whether there were any.
+     * Makes all nodes remove one batch of old records from their disks, and returns whether there were any. Only
+     * records older than {@code before} with sequence numbers up to {@code through} are removed. PostgreSQL must
+     * already hold all of them.
      */
     boolean evict(PostgresSettings settings, long before, long through) {
-        // A change of the settings also rewrites the horizon, so the commit below fails if the database has been
-        // replaced.
+        // Read the eviction horizon before checking the settings. Configuring another database also rewrites the
+        // horizon's row, so the conditional commit below fails in that case.
         EvictionHorizon horizon = EvictionHorizon.of(tables);
         StoreOperation.Evict eviction = await(store.locally(
                         copy -> copy.completeEngine().nextEviction(before, through, RECORDS_PER_DELETION),
@@ -117,7 +130,8 @@ final class ArchiveShipper {
                         Math.max(horizon.sequence(), eviction.through()))
                 .build();
         if (await(tables.commit(raise)).applied()) {
-            // A node that forwards a query must know the new horizon before the answering node lacks the records.
+            // Evict only after every node has applied the new horizon. Otherwise, a node could forward a query to a
+            // node that has already evicted records, and take the partial answer as complete.
             await(tables.awaitAppliedEverywhere());
             await(store.write().add(eviction).commit());
         }

@@ -6,11 +6,13 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 
 /**
- * The bounds of what the nodes may have evicted. The bounds are committed before the eviction, and never decrease.
+ * The upper bounds of the archive records that the nodes may have evicted, so that only PostgreSQL holds them. New
+ * bounds are committed before each eviction, and evictions never lower them.
  *
- * @param time the nodes have all records from this time on; 0 if they have all records
- * @param sequence no evicted record has a higher number, so a database that has not reached this number has lost records
- * @param version the version of the row, or {@link Change#ABSENT}
+ * @param time the nodes still have all records from this time on; 0 if nothing was evicted
+ * @param sequence the highest sequence number that may have been evicted; a database that has not reached it has lost
+ *     records
+ * @param version the version of the replicated row, or {@link Change#ABSENT}
  */
 record EvictionHorizon(long time, long sequence, long version) {
     static final String KEY = "horizon";
@@ -24,7 +26,10 @@ record EvictionHorizon(long time, long sequence, long version) {
                 : FORMAT.read(row.value(), in -> new EvictionHorizon(in.readLong(), in.readLong(), row.version()));
     }
 
-    /** Adds a write that sets new bounds, on the condition that these are still current. */
+    /**
+     * Adds a write of new bounds to {@code change}. The write is applied only if the horizon's row has not changed
+     * since this instance was read.
+     */
     Change.Builder replace(Change.Builder change, long newTime, long newSequence) {
         byte[] value = FORMAT.write(out -> {
             out.writeLong(newTime);

@@ -16,24 +16,31 @@ public interface PostgresControl {
     }
 
     /**
-     * The content of the database.
+     * The amount of data in the PostgreSQL database.
      *
-     * @param backlog the number of operations that it lacks
+     * @param backlog the number of store operations that have not been copied to it yet
      */
     record Usage(long archives, long records, long bytes, long backlog) {}
 
-    /** Returns the time before which only the database may have records, or null if the nodes have all of them. */
+    /**
+     * Returns the time before which records may have been evicted from the nodes and exist only in PostgreSQL. Returns
+     * null if the nodes still have all records.
+     */
     @Nullable
     Instant evictedBefore();
 
     /**
-     * Creates or migrates the tables, and returns the change that makes the cluster use them.
+     * Creates or migrates the PostgreSQL tables, and returns the change that makes the cluster use them.
      *
-     * @param force takes over the database of a cluster from which this one has split, and accepts one that has lost records
+     * @param force whether to accept a database that has lost records, or that belongs to the cluster from which this
+     *     one has split
      */
     Change prepare(PostgresSettings settings, boolean force) throws RefusedException;
 
-    /** Returns the change that disconnects the database. With {@code force}, the evicted records are given up. */
+    /**
+     * Returns the change that disconnects the database. If some records exist only in the database, this requires
+     * {@code force}, and those records are lost.
+     */
     Change disconnect(boolean force) throws RefusedException;
 
     /** Connects to the database, checks that this cluster may use it, and returns what it holds. */

@@ -12,7 +12,10 @@ import org.trestle.cluster.api.Failures;
 
 /** A pool of connections to one database. Its methods block. Thread-safe. */
 final class PostgresDatabase implements AutoCloseable {
-    /** The connections of one node: one for shipping, and the others for queries. */
+    /**
+     * The maximum number of connections of one node: one for copying records to the database, and the others for
+     * queries.
+     */
     static final int MAX_CONNECTIONS = 5;
 
     /** The timeout for a response, except during a deletion. */
@@ -58,11 +61,14 @@ final class PostgresDatabase implements AutoCloseable {
         source.setSocketTimeout((int) RESPONSE_TIMEOUT.toSeconds());
         source.setTcpKeepAlive(true);
         source.setReWriteBatchedInserts(true);
-        source.setLogServerErrorDetail(false); // The details of an error can quote a message.
+        source.setLogServerErrorDetail(false); // Server error details are disabled above, because they can quote the content of a user's message.
         return source;
     }
 
-    /** Migrates the schema and runs a transaction, on a connection of its own that reports a failure at once. */
+    /**
+     * Migrates the schema and runs one transaction on a new connection. It bypasses the pool, so that a failure to
+     * connect is reported immediately.
+     */
     static <T> T once(PostgresLocation location, Work<T> work) throws SQLException {
         try (Connection connection = source(location).getConnection()) {
             connection.setAutoCommit(false);
@@ -95,14 +101,20 @@ final class PostgresDatabase implements AutoCloseable {
         }
     }
 
-    /** Returns whether a statement has merely run out of time, because it is slow or another node holds its lock. */
+    /**
+     * Returns whether the failure is only a statement timeout or a lock timeout, which does not mean that the database
+     * is down.
+     */
     static boolean isBusy(Exception failure) {
-        // The states are query_canceled and lock_not_available.
+        // The two SQLSTATE codes below are query_canceled and lock_not_available.
         return failure instanceof SQLException sql
                 && ("57014".equals(sql.getSQLState()) || "55P03".equals(sql.getSQLState()));
     }
 
-    /** Describes a failure in one line, by the driver's reason instead of the pool's timeout. */
+    /**
+     * Describes a failure in one line. If the pool timed out while connecting, it reports the driver's underlying error
+     * instead of the timeout.
+     */
     static String describe(Throwable failure) {
         Throwable cause = Failures.cause(failure);
         if (cause instanceof java.sql.BatchUpdateException batch && batch.getNextException() != null) {

@@ -16,7 +16,10 @@ public record PostgresLocation(String url, String user, String password) {
     private static final Pattern URL = Pattern.compile("(?i:(?:jdbc:)?postgres(?:ql)?)://(" + HOST + "(?:," + HOST
             + "){0,8}/[\\w.%-]{1,200})(?:\\?([!-~]{1,2000}))?");
 
-    /** The driver has other parameters that load classes or write files, which a console account must not be able to set. */
+    /**
+     * Matches the URL parameters that an operator may set. All others are rejected, because some JDBC driver parameters
+     * load classes or write files.
+     */
     private static final Pattern PARAMETER = Pattern.compile(
             "sslmode=(disable|allow|prefer|require|verify-ca|verify-full)|sslrootcert=/[\\w./-]+|currentSchema=\\w{1,63}|targetServerType=primary");
 

@@ -134,7 +134,8 @@ final class PostgresReader {
         }
         where.between(query.pageAfter(), query.pageBefore());
         String order = query.fromEnd() ? "ORDER BY time DESC, sequence DESC" : "ORDER BY time, sequence";
-        // One more row shows whether the page is complete. The rows beyond the size limit come without their payloads.
+        // Fetch one row more than requested, to learn whether the page is the last. Rows beyond the page's size limit
+        // are returned without their payloads.
         List<Optional<ArchiveRecord>> rows = sql.list(
                 "SELECT time, sequence, peer, imported_id, CASE WHEN sum(length(payload)) OVER (" + order
                         + ") - length(payload) <= " + ArchivePage.MAX_BYTES + " THEN payload END FROM (SELECT *"
@@ -171,7 +172,10 @@ final class PostgresReader {
                 max);
     }
 
-    /** Returns the totals of the archives in the database, with those of the keyed records from {@code local}. */
+    /**
+     * Returns the amount of data of one owner, or of all owners if {@code owner} is null. The archive totals come from
+     * PostgreSQL, and the key-value totals from {@code local}.
+     */
     StoreTotals totals(@Nullable String owner, StoreTotals local) throws SQLException {
         return sql.list(
                         "SELECT count(*), sum(records), sum(bytes) FROM trestle_archives"

@@ -12,7 +12,10 @@ import org.trestle.store.ArchiveName;
 
 /** The tables in the database. Their version is the number of migrations that have been applied. */
 final class PostgresSchema {
-    /** A released migration must never change. Append one that only adds, so that older nodes work during a rolling upgrade. */
+    /**
+     * The schema migrations, in order. A released migration must never change; append a new one instead. It may only
+     * add to the schema, so that older nodes keep working during a rolling upgrade.
+     */
     static final List<String> MIGRATIONS = List.of("""
             -- The one row names the cluster that owns the tables, and the last operation that they reflect.
             CREATE TABLE trestle_progress (

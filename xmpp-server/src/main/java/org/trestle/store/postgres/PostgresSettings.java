@@ -7,9 +7,9 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 
 /**
- * The cluster's database, as stored in the replicated state.
+ * The cluster's PostgreSQL settings, as stored in the replicated state.
  *
- * @param keepDays the nodes keep the records of this many days
+ * @param keepDays the number of days for which the nodes also keep archive records on their own disks
  */
 public record PostgresSettings(PostgresLocation location, int keepDays) {
     public static final int DEFAULT_KEEP_DAYS = 7;

@@ -37,12 +37,17 @@ import org.trestle.store.replica.ReplicatedStore;
 import org.trestle.store.sqlite.StoreTotals;
 
 /**
- * The archives' tier in PostgreSQL. The leader ships operations continuously and evicts old records. Every node checks the
- * database periodically, and ships what is missing before it answers a query from there, so that a query sees all that the
- * node has applied. Without settings the tier has no threads and loads no driver. Thread-safe.
+ * Keeps the message archives in PostgreSQL, so that the nodes can evict old records from their disks. The leader
+ * continuously copies store operations to the database and evicts old records. Every node checks the database
+ * periodically. Before a node queries the database, it copies any operations that are missing there, so the query sees
+ * every write that the node has applied. If no database is configured, no threads run and no driver is loaded.
+ * Thread-safe.
  */
 public final class PostgresTier implements ArchiveTier, AutoCloseable {
-    /** Records are evicted only when the database has had them for this long, so that its own replicas have them too. */
+    /**
+     * How long a record must have been in PostgreSQL before the nodes may evict it. This gives PostgreSQL's own
+     * replicas time to receive it.
+     */
     static final Duration SETTLING_TIME = Duration.ofMinutes(1);
 
     private static final Logger LOG = LoggerFactory.getLogger(PostgresTier.class);
@@ -67,7 +72,10 @@ public final class PostgresTier implements ArchiveTier, AutoCloseable {
     private @Nullable PostgresDatabase pool;
     private volatile @Nullable String problem;
 
-    /** The last operation that this node has seen in the database, or -1 before its first check. */
+    /**
+     * The sequence number of the last store operation that this node has seen in PostgreSQL, or -1 before its first
+     * check.
+     */
     private volatile long shipped = -1;
 
     // These fields are confined to the background thread.
@@ -112,7 +120,7 @@ public final class PostgresTier implements ArchiveTier, AutoCloseable {
         return tables.get(PostgresSettings.TABLE, PostgresSettings.KEY) != null;
     }
 
-    /** Returns the number of operations that the database lacked when this node last looked. */
+    /** Returns the number of store operations not yet copied to PostgreSQL, according to this node's latest check. */
     public long backlog() {
         RecordHead head = store.head();
         return head == null || !isConfigured() ? 0 : Math.max(0, head.sequence() - Math.max(0, shipped));
@@ -182,10 +190,11 @@ public final class PostgresTier implements ArchiveTier, AutoCloseable {
         try {
             if (cluster.serving() && work(settings, started)) {
                 pause = Duration.ofNanos(
-                        (timers.nanos() - started) / 2); // A backlog leaves a third of the time to clients.
+                        (timers.nanos() - started) / 2); // While more work is waiting, pause for half as long as this step took, which leaves a third of the time to clients.
             }
         } catch (StoreException incomplete) {
-            // This node's copy or its quorum is missing, which has its own alarm.
+            // This node's store is incomplete, or the node has no quorum. Both have their own alarms, so just retry
+            // later.
             pause = RETRY_INTERVAL;
         } catch (SQLException | RuntimeException failure) {
             failed(failure);
@@ -205,7 +214,10 @@ public final class PostgresTier implements ArchiveTier, AutoCloseable {
         problem = reason;
     }
 
-    /** Does what is due, and returns whether more work is waiting. */
+    /**
+     * Runs one round of the background work: checking the database, copying operations to it, and evicting old records.
+     * Returns whether more work is waiting.
+     */
     private boolean work(PostgresSettings settings, long now) throws SQLException {
         RecordHead head = store.head();
         boolean leads = cluster.status().role() == NodeRole.LEADER;
@@ -214,7 +226,8 @@ public final class PostgresTier implements ArchiveTier, AutoCloseable {
             nextCheckNanos = now + CHECK_INTERVAL.toNanos();
             check(head);
         }
-        // After a failure every node ships, because only a write proves that the database works again.
+        // Normally only the leader copies operations to the database. After a failure every node does, because only a
+        // successful write proves that the database works again.
         if (head != null && shipped < head.sequence() && (leads || problem != null)) {
             shipped = shipper.shipBatch(database(), head, PostgresDatabase.DELETION_TIMEOUT);
         }
@@ -232,7 +245,8 @@ public final class PostgresTier implements ArchiveTier, AutoCloseable {
             settlingSinceNanos = now;
         }
         if (cleanupDue) {
-            // The sizes in the database are out of date while it lacks deletions.
+            // Enforce the quotas only when the database has caught up. Until then it may lack deletions, so its archive
+            // sizes may be too high.
             boolean more = !behind && shipper.enforceLimits(database(), timers.now());
             more |= shipper.evict(
                     settings,
@@ -278,7 +292,7 @@ public final class PostgresTier implements ArchiveTier, AutoCloseable {
         T from(PostgresReader reader) throws SQLException;
     }
 
-    /** Reads from the database. While that is known to be down, the read fails at once. */
+    /** Runs a read against PostgreSQL on a reader thread. Fails immediately while the database is known to be down. */
     private <T> CompletionStage<T> read(Read<T> read) {
         RecordHead head = store.head();
         try {
@@ -294,7 +308,8 @@ public final class PostgresTier implements ArchiveTier, AutoCloseable {
         try {
             for (int batches = 0; batches <= MAX_BATCHES_BEFORE_QUERY && problem == null; batches++) {
                 Optional<T> result = database().transaction(sql -> {
-                    // The timeout is below that of the connection, so that a slow query does not count as an outage.
+                    // The statement timeout is shorter than the socket timeout, so that a slow query is cancelled and
+                    // not mistaken for an outage.
                     sql.update(
                             "SET TRANSACTION ISOLATION LEVEL REPEATABLE READ READ ONLY; SET LOCAL statement_timeout = '10s'");
                     return shipper.shipped(sql, head, false) < head.sequence()

@@ -21,7 +21,10 @@ import org.trestle.store.codec.SequencedOperation;
 
 /** Applies a batch of operations to the database, in the caller's transaction. */
 final class PostgresWriter {
-    /** The size that a record adds to its archive beyond its payload. The nodes' copies count the same. */
+    /**
+     * The bytes that each record adds to its archive's size in addition to its payload. The nodes' SQLite stores use
+     * the same value.
+     */
     static final int RECORD_OVERHEAD_BYTES = 128;
 
     private static final String SIZE = "length(payload) + " + RECORD_OVERHEAD_BYTES;
@@ -30,7 +33,7 @@ final class PostgresWriter {
     private final PostgresReader reader;
     private final Duration deletionTimeout;
 
-    // Consecutive additions are collected, and written by flush().
+    // These fields collect consecutive inserts, which flush() writes in one batch.
     private final List<@Nullable Object[]> rows = new ArrayList<>();
     private final Map<ArchiveName, Growth> growth = new HashMap<>();
     private final Set<ImportedId> imported = new LinkedHashSet<>();
@@ -89,7 +92,8 @@ final class PostgresWriter {
             return;
         }
         if (!imported.isEmpty()) {
-            // An import replaces the record that has its ID.
+            // Delete any existing records with the imported IDs first, because an import replaces the record with the
+            // same ID.
             delete(
                     "(archive, imported_id_hash, imported_id) IN (SELECT * FROM unnest(?::text[]::uuid[], ?::bigint[], ?::bytea[]))",
                     imported.stream().map(each -> each.archive().toString()).toArray(String[]::new),
@@ -170,7 +174,10 @@ final class PostgresWriter {
                 FROM sums WHERE a.id = archive AND a.records > sums.records""".formatted(condition, SIZE), arguments);
     }
 
-    /** Returns operations that remove at most about {@code maxRecords} records, for the retention or the quota of archives. */
+    /**
+     * Returns the deletions that enforce the retention period or the archive size quota. Together they remove at most
+     * about {@code maxRecords} records.
+     */
     static List<StoreOperation> overdueDeletions(SqlSession sql, long before, long maxArchiveBytes, int maxRecords)
             throws SQLException {
         Long last = sql.first(

@@ -11,14 +11,19 @@ import org.trestle.store.ArchivePage;
 import org.trestle.store.ArchiveQuery;
 import org.trestle.store.StoreException;
 
-/** Answers a query from the nodes' own records if no evicted record can belong to its result. */
+/**
+ * Answers an archive query from the nodes' own stores, without PostgreSQL, when the result cannot include an evicted
+ * record.
+ */
 final class RecentQueries {
     private RecentQueries() {}
 
     /**
-     * Completes with the page, or with an empty result if the database must answer.
+     * Tries to answer the query from the nodes' stores. Completes with the page, or with an empty {@code Optional} if
+     * PostgreSQL must answer.
      *
-     * @param horizon supplies {@link EvictionHorizon#time}. It is read after the records, because an eviction may intervene
+     * @param horizon supplies the time before which records may have been evicted ({@link EvictionHorizon#time}). It is
+     *     called after the records are read, so that it covers any eviction during the read
      */
     static CompletionStage<Optional<ArchivePage>> answer(
             ArchiveQuery query, Function<ArchiveQuery, CompletionStage<ArchivePage>> local, LongSupplier horizon) {
@@ -43,7 +48,8 @@ final class RecentQueries {
         if (query.start() >= from || from == 0 || !query.ids().isEmpty()) {
             return CompletableFuture.completedFuture(Optional.of(page));
         }
-        // In the remaining cases the nodes may have the page, but cannot count all matching records.
+        // The query's range reaches into evicted records. The nodes may still have the whole requested page, but they
+        // cannot count all matches.
         Optional<ArchivePage> uncounted = Optional.of(
                         new ArchivePage(page.records(), page.complete(), ArchivePage.NOT_COUNTED))
                 .filter(any -> !query.counted());

@@ -10,13 +10,15 @@ import org.trestle.store.codec.RecordIds;
 import org.trestle.store.codec.RecordPosition;
 
 /**
- * The row that says which cluster owns the database and how far it has been filled. It changes in the same transaction as
- * the records, so each operation is applied exactly once, also if nodes compete or the database loses its latest commits.
+ * The row in PostgreSQL that records which cluster owns the database and which store operations it contains. It is
+ * updated in the same transaction as the records. Each operation is therefore applied exactly once, even if nodes
+ * compete or the database loses its latest commits.
  *
- * @param claimed false until a cluster has shipped its first operation
- * @param lineage equal for a cluster and for the clusters that have split from it, which all share their record IDs
+ * @param claimed false until a cluster has copied its first operation to the database
+ * @param lineage a fingerprint of the key for record IDs; a cluster and the clusters that have split from it have the
+ *     same one
  * @param history identifies the one cluster that may write
- * @param shipped the number of the last operation that the database reflects
+ * @param shipped the sequence number of the last operation in the database
  */
 record ShippingProgress(boolean claimed, long lineage, long history, long shipped) {
     static ShippingProgress read(SqlSession sql, boolean lock) throws SQLException {
@@ -39,7 +41,8 @@ record ShippingProgress(boolean claimed, long lineage, long history, long shippe
     }
 
     static long lineageOf(RecordHead head) {
-        // An encrypted block identifies the secret key of the record IDs without revealing it.
+        // Derive a fingerprint of the secret key for record IDs by encrypting a fixed block. The result does not reveal
+        // the key.
         String id = new RecordIds(head.seed()).id(new ArchiveName("", ""), new RecordPosition(0, 0));
         return ByteBuffer.wrap(Base64.getUrlDecoder().decode(id)).getLong();
     }

@@ -1,7 +1,7 @@
 /**
- * Keeps archives in PostgreSQL. Writes still go through the Raft log into each node's SQLite file, so the database is never on
- * the path of a message. The operations are then shipped to the database in order, and the nodes evict the old records that
- * it has. Queries use the database only if the nodes' records cannot answer them.
+ * Keeps message archives in PostgreSQL. Writes still go through the Raft log into each node's SQLite file, so message
+ * delivery never waits for the database. The operations are then copied to the database in order, and the nodes evict
+ * old records that the database holds. Queries use the database only if the nodes' records cannot answer them.
  */
 @NullMarked
 package org.trestle.store.postgres;

@@ -10,12 +10,21 @@ import org.trestle.store.ArchivePage;
 import org.trestle.store.ArchiveQuery;
 import org.trestle.store.sqlite.StoreTotals;
 
-/** A second place for archives, which keeps the records that the nodes have evicted from their own copies. Thread-safe. */
+/**
+ * An external database for archives, which keeps the old records that the nodes have evicted from their own disks.
+ * Thread-safe.
+ */
 public interface ArchiveTier {
-    /** Answers a query from the nodes' copies, from the tier, or from both. */
+    /**
+     * Answers an archive query from the nodes' own stores if they have the requested records, and otherwise from the
+     * external database.
+     */
     CompletionStage<ArchivePage> query(ArchiveQuery query, Function<ArchiveQuery, CompletionStage<ArchivePage>> local);
 
-    /** Returns whether the tier may still need the deletions that the nodes would otherwise forget. */
+    /**
+     * Returns whether the external database may not have received all deletions yet. The nodes must then keep their
+     * records of old deletions instead of purging them.
+     */
     boolean needsDeletions();
 
     /** Lists the archives after the given one. The result is {@code local} unless records have been evicted. */
@@ -24,7 +33,7 @@ public interface ArchiveTier {
     /** Returns the amount of data of one owner, or of all for null. The result is {@code local} unless records have been evicted. */
     CompletionStage<StoreTotals> totals(@Nullable String owner, StoreTotals local);
 
-    /** Leaves all records on the nodes. */
+    /** The implementation for a cluster without an external database. All records stay on the nodes. */
     ArchiveTier NONE = new ArchiveTier() {
         @Override
         public CompletionStage<ArchivePage> query(

@@ -20,13 +20,17 @@ import org.trestle.store.sqlite.SqliteEngine;
 import org.trestle.store.sqlite.StoreDamageException;
 
 /**
- * This node's open file, with its commits and its recovery from failures. The operations since the last commit are kept
- * in memory, so that they can be applied again after a failed write. Confined to the store's thread.
+ * This node's replica of the store: the open SQLite file, its commits, and recovery from write failures. The operations
+ * since the last commit are kept in memory, so that they can be applied again after a failed write. Confined to the
+ * store's thread.
  */
 public final class LocalCopy {
     private static final Logger LOG = LoggerFactory.getLogger(LocalCopy.class);
 
-    /** A commit rewrites every index page that has changed, so rare commits cost less per record. */
+    /**
+     * The interval between SQLite commits. Each commit rewrites every changed index page, so infrequent commits cost
+     * less per record.
+     */
     private static final long COMMIT_INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
 
     private static final long MAX_UNCOMMITTED_BYTES = 6 << 20;
@@ -52,7 +56,10 @@ public final class LocalCopy {
         this.files = files;
     }
 
-    /** Returns the engine for reading, whether or not it is complete. Throws {@link StoreException} if it has failed. */
+    /**
+     * Returns the SQLite engine for reading, even if it is still catching up. Throws {@link StoreException} if the
+     * store has failed.
+     */
     public SqliteEngine engine() {
         if (engine == null) {
             throw new StoreException(StoreException.Reason.UNAVAILABLE, "the store of this node has failed");
@@ -60,7 +67,10 @@ public final class LocalCopy {
         return engine;
     }
 
-    /** Returns the engine for reading. Throws {@link StoreException} unless it is complete. */
+    /**
+     * Returns the SQLite engine for reading. Throws {@link StoreException} if the store has failed or is still catching
+     * up.
+     */
     public SqliteEngine completeEngine() {
         if (!engine().isComplete()) {
             throw new StoreException(StoreException.Reason.UNAVAILABLE, "the store of this node is catching up");
@@ -72,7 +82,10 @@ public final class LocalCopy {
         return failure != null;
     }
 
-    /** Opens the file of this head's history if it is not open, and retries after a failure when that is due. */
+    /**
+     * Records the latest position in the sequence of store operations, and opens the SQLite file for that sequence if
+     * it is not open. After a failure, opening is retried at most once a second.
+     */
     void follow(RecordHead received) {
         if (head != null && head.history() != received.history()) {
             release();
@@ -83,7 +96,7 @@ public final class LocalCopy {
         }
     }
 
-    /** Closes the file and forgets its history, because the node has switched to another log. */
+    /** Closes the SQLite file and resets this object, because the node has switched to another Raft log. */
     void release() {
         close();
         head = null;
@@ -107,7 +120,10 @@ public final class LocalCopy {
         }
     }
 
-    /** Applies an operation from the log. After a failure it is only kept for the retry. */
+    /**
+     * Applies an operation from the Raft log. While the file is closed after a failure, the operation is only buffered,
+     * and is applied when the file is reopened.
+     */
     void apply(SequencedOperation operation) {
         uncommitted.add(operation);
         uncommittedBytes += operation.body().length + OPERATION_OVERHEAD_BYTES;
@@ -124,7 +140,10 @@ public final class LocalCopy {
         }
     }
 
-    /** Starts a new file with a Clear operation. Whatever the old file had after that operation counts as missed. */
+    /**
+     * Applies a Clear operation by replacing the SQLite file with an empty one. Any later operations that the old file
+     * had applied are marked as missed, so that they are fetched again.
+     */
     private void clear(SequencedOperation operation) throws IOException, SQLException {
         long reached = engine().head();
         closeEngine();
@@ -137,11 +156,15 @@ public final class LocalCopy {
         engine.commit();
     }
 
-    /** Stores a batch from another node for the gap that starts after {@code after}. */
+    /**
+     * Stores a batch of missed operations from another node. {@code after} is the last sequence number before the gap
+     * that the batch fills.
+     */
     void fill(long after, OperationBatch batch) {
         SqliteEngine open = engine();
         attempt(() -> {
-            // A file that was cleared begins with the Clear operation.
+            // If the other node's store was cleared, its batch begins with that Clear operation, and this node's file
+            // must be replaced too.
             SequencedOperation first =
                     batch.operations().isEmpty() ? null : batch.operations().get(0);
             if (first != null && OperationCodec.isClear(first.body()) && open.lacks(first.sequence())) {
@@ -153,7 +176,10 @@ public final class LocalCopy {
         });
     }
 
-    /** Records the operations up to the head as missed unless they have been applied, and does what is due. */
+    /**
+     * Does the periodic work: marks operations that this node never received as missed, runs one step of background
+     * work, and commits if a commit is due.
+     */
     void maintain() {
         SqliteEngine open = engine;
         if (open == null) {
@@ -196,7 +222,10 @@ public final class LocalCopy {
         lastCommit = System.nanoTime();
     }
 
-    /** Replaces the file by an empty one, which then fills from other nodes. A damaged file is kept until then. */
+    /**
+     * Replaces the SQLite file with an empty one, to be filled from other nodes. If the old file is damaged, it is
+     * renamed and kept until the new one is complete.
+     */
     void restartEmpty() {
         closeEngine();
         attempt(() -> {
@@ -217,7 +246,10 @@ public final class LocalCopy {
         damage = null;
     }
 
-    /** Makes the copy count as complete with the records that are still readable. */
+    /**
+     * Gives up on missing and unreadable records, and marks this replica as complete. The readable records of a damaged
+     * file are salvaged first.
+     */
     void acceptLoss() {
         if (damage != null) {
             List<SequencedOperation> recent = List.copyOf(uncommitted);
@@ -241,7 +273,10 @@ public final class LocalCopy {
         commit();
     }
 
-    /** Forgets old deletions and deletes obsolete files, if the copy is complete. */
+    /**
+     * Purges the records of deletions older than {@code deletionsBefore}, and deletes obsolete SQLite files. Does
+     * nothing while this replica is incomplete or damaged.
+     */
     void deleteObsolete(Instant now, Instant deletionsBefore) throws IOException {
         SqliteEngine open = engine;
         if (open != null && open.isComplete() && damage == null) {
@@ -250,7 +285,7 @@ public final class LocalCopy {
         }
     }
 
-    /** Takes note of a failed read. */
+    /** Marks the SQLite file as damaged if {@code cause} indicates corruption. */
     void readFailed(Exception cause) {
         if (StoreDamageException.isDamage(cause) && damage == null) {
             damage = Failures.describe(cause);

@@ -19,7 +19,7 @@ import org.trestle.store.StoreOperation;
 import org.trestle.store.StoreWrite;
 import org.trestle.store.codec.OperationCodec;
 
-/** A write that becomes the records of one log command. */
+/** A {@link StoreWrite} whose operations are encoded into a single Raft log entry. */
 final class LogWrite implements StoreWrite {
     private static final byte[] EMPTY = new byte[0];
 
@@ -75,7 +75,8 @@ final class LogWrite implements StoreWrite {
         }
         for (KeyedPage page : pages) {
             grows |= checkQuota(page);
-            // Of two different versions, the older one is certain to fail.
+            // If two pages have different versions of the same row, require the older one. The commit then fails, as it
+            // must, because that page is stale.
             versions.merge(
                     OwnerVersions.key(page.owner()), page.version(), (a, b) -> a == Change.ANY ? b : Math.min(a, b));
         }
@@ -87,7 +88,10 @@ final class LogWrite implements StoreWrite {
         records.forEach(record -> change.record(record, now));
     }
 
-    /** Returns whether the write enlarges the keyed records of the page's owner, and refuses it if they do not fit. */
+    /**
+     * Returns whether this write increases the size of the key-value records of the page's owner. Throws
+     * {@link StoreException} if the increase would exceed the owner's quota.
+     */
     private boolean checkQuota(KeyedPage page) {
         Map<String, Long> costs = new HashMap<>();
         for (KeyedPage each : pages) {

@@ -6,16 +6,19 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
 
 /**
- * Lets the state machine decide conditional writes without reading the disk. Every write to an owner's keyed records also
- * writes an empty replicated row, whose version is the condition. Owners share a fixed number of such rows, so the heap
- * does not grow with them; sharing only causes an occasional needless retry.
+ * The versions on which conditional writes to key-value records depend. Every write to an owner's records also rewrites
+ * an empty row in the replicated tables, so the state machine can check that row's version without reading the disk.
+ * Owners are hashed onto a fixed number of rows to bound the heap usage. A collision only causes an unnecessary retry.
  */
 final class OwnerVersions {
     private static final int ROWS = 1_024;
 
     private OwnerVersions() {}
 
-    /** The hash function of {@link String} is specified, so all nodes compute the same key. */
+    /**
+     * Returns the key of the owner's version row. {@link String#hashCode} is specified by Java, so all nodes compute
+     * the same key.
+     */
     static String key(String owner) {
         return "version/" + Math.floorMod(owner.hashCode(), ROWS);
     }

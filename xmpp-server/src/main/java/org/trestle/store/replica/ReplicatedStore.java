@@ -42,7 +42,10 @@ public final class ReplicatedStore implements Store, AutoCloseable {
     private final Subscription limitChanges;
     private volatile ArchiveTier tier = ArchiveTier.NONE;
 
-    /** @param feed the record sink of the cluster's state machine, which the caller closes after the cluster */
+    /**
+     * @param feed delivers the store operations from the Raft state machine; the caller must close it after it has
+     *     closed the cluster
+     */
     public ReplicatedStore(StoreFeed feed, Cluster cluster, Timers timers, MeterRegistry registry) {
         this.feed = feed;
         this.worker = feed.worker;
@@ -100,7 +103,10 @@ public final class ReplicatedStore implements Store, AutoCloseable {
                 .thenCompose(local -> tier.archivesAfter(after, max, local));
     }
 
-    /** Returns the amount of data of one owner, or of all for null, including evicted records. */
+    /**
+     * Returns the amount of data of one owner, or of all owners if {@code owner} is null. Records that exist only in
+     * the external database are included.
+     */
     public CompletionStage<StoreTotals> totals(@Nullable String owner) {
         return locally(copy -> copy.completeEngine().totals(owner), StoreTotals.NONE)
                 .thenCompose(local -> tier.totals(owner, local));
@@ -123,7 +129,8 @@ public final class ReplicatedStore implements Store, AutoCloseable {
 
     @Override
     public CompletionStage<KeyedPage> read(KeyQuery query) {
-        // The version is read before the head, so the records are at least as new as the version.
+        // Read the owner's version first and the log position second, so that the records returned are at least as new
+        // as the version.
         long version = OwnerVersions.current(cluster.tables(), query.owner());
         RecordHead head = head();
         if (head == null) {
@@ -138,7 +145,8 @@ public final class ReplicatedStore implements Store, AutoCloseable {
             RecordHead head, StoreTask<T> local, Function<RecordHead, CompletionStage<T>> remote) {
         return meters.timeRead(
                 worker.submit(head.history(), head.sequence(), local).exceptionallyCompose(failure -> {
-                    // A complete copy that is merely busy does not pass its load on to the others.
+                    // Forward the failed read to another node, except in two cases: the record does not exist, or this
+                    // node's replica is complete but overloaded, which must not spread to other nodes.
                     if (StoreRpc.isNotFound(failure) || (worker.health().isComplete() && worker.isBusy())) {
                         return CompletableFuture.failedFuture(failure);
                     }
@@ -148,8 +156,8 @@ public final class ReplicatedStore implements Store, AutoCloseable {
     }
 
     /**
-     * Runs a task on this node's own copy, after it has applied what the node has applied. Completes with {@code empty} if
-     * the cluster has never stored anything.
+     * Runs a task on this node's own replica, once the replica has every operation that this node has applied from the
+     * Raft log. If the cluster has never stored anything, completes with {@code empty} instead.
      */
     public <T> CompletionStage<T> locally(StoreTask<T> task, T empty) {
         RecordHead head = head();
@@ -158,7 +166,10 @@ public final class ReplicatedStore implements Store, AutoCloseable {
                 : worker.submit(head.history(), head.sequence(), task);
     }
 
-    /** Returns the end of the operations that this node has applied, or null if the cluster has never stored anything. */
+    /**
+     * Returns the position of the last store operation that this node has applied from the Raft log, or null if the
+     * cluster has never stored anything.
+     */
     public @Nullable RecordHead head() {
         return RecordHead.of(cluster.tables().get(RecordHead.TABLE, RecordHead.KEY));
     }
@@ -193,20 +204,23 @@ public final class ReplicatedStore implements Store, AutoCloseable {
                 : now() - Duration.ofDays(limits.retentionDays()).toMillis();
     }
 
-    /** Discards this node's copy and fetches it again. Fails without a change unless another node has a complete one. */
+    /**
+     * Discards this node's replica of the store and copies it again from the other nodes. If no other node has a
+     * complete replica, it fails and changes nothing.
+     */
     public CompletionStage<Boolean> rebuild() {
         RecordHead head = head();
         return head == null ? CompletableFuture.completedFuture(false) : catchUp.rebuild(head);
     }
 
-    /** Makes this node's copy count as complete with the records that it has and can read. */
+    /** Gives up on missing and unreadable records, and marks this node's replica of the store as complete. */
     public CompletionStage<Boolean> acceptLoss() {
         StoreTask<Boolean> accept = copy -> {
             copy.acceptLoss();
             return true;
         };
-        // The first run repairs a damaged file. The gaps between its records and the queued ones appear only
-        // afterwards.
+        // Run the task twice. The first run salvages a damaged file. That can reveal gaps between the salvaged
+        // operations and the queued ones, which the second run gives up.
         return locally(accept, false).thenCompose(repaired -> locally(accept, false));
     }
 

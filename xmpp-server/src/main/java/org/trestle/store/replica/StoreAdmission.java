@@ -13,8 +13,8 @@ import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 
 /**
- * Decides whether the store may grow. A member without room says so in a replicated row, and additions are refused unless
- * a majority has room. Nothing that was acknowledged is ever deleted to make room. Thread-safe.
+ * Decides whether the store accepts new data. A member that is out of space records this in a replicated row, and
+ * additions are refused unless a majority has space. Acknowledged data is never deleted to free space. Thread-safe.
  */
 final class StoreAdmission implements AutoCloseable {
     private static final String NO_ROOM = "no-room/";
@@ -66,7 +66,9 @@ final class StoreAdmission implements AutoCloseable {
         return withRoom > status.peers().size() / 2;
     }
 
-    /** Tells the other members whether this node has room, and deletes the rows of former members. */
+    /**
+     * Updates the replicated row that says whether this node is out of space, and deletes such rows of former members.
+     */
     CompletionStage<?> publish() {
         boolean hasRoom = limits.hasRoom(health.get());
         if (hasRoom && !anyMemberLacksRoom) {

@@ -22,10 +22,16 @@ final class StoreCatchUp {
     private static final Logger LOG = LoggerFactory.getLogger(StoreCatchUp.class);
     private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
-    /** The pause after a batch is the time that it took divided by this number, which leaves room for clients. */
+    /**
+     * After each batch, catch-up pauses for the batch's duration divided by this number, so that clients still get time
+     * on the store's thread.
+     */
     private static final int PAUSE_DIVISOR = 3;
 
-    /** A few failures are normal while the nodes start or elect a leader. */
+    /**
+     * The number of consecutive failures after which catch-up counts as stalled. A few failures are normal while the
+     * nodes start or elect a leader.
+     */
     private static final int STALLED_AFTER_FAILURES = 5;
 
     private final StoreWorker worker;
@@ -86,7 +92,10 @@ final class StoreCatchUp {
         });
     }
 
-    /** Completes with false if there is no gap, and the copy only has to finish by itself. */
+    /**
+     * Copies one batch of missed operations from another node. Completes with false if none are missing, so that only
+     * local background work remains.
+     */
     private CompletionStage<Boolean> copyBatch(RecordHead head) {
         return worker.submit(
                         head.history(),
@@ -101,7 +110,7 @@ final class StoreCatchUp {
 
     private static boolean store(LocalCopy copy, SequenceGap gap, OperationBatch batch) {
         if (!gap.equals(copy.engine().firstGap())) {
-            return true; // The file was replaced, or the log has supplied these operations.
+            return true; // Discard the batch: the gap has changed since the request, because the file was replaced or the Raft log supplied the operations.
         }
         if (batch.forgottenThrough() > gap.since()) {
             LOG.warn("this node was absent for longer than deletions are remembered; it copies the whole store");

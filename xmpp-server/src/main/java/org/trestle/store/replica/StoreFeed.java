@@ -50,7 +50,7 @@ public final class StoreFeed implements RecordSink {
     private final StoreFiles files;
     private final List<Registration> listeners = new CopyOnWriteArrayList<>();
 
-    // Apply thread only.
+    // This field is confined to the thread that applies the Raft log.
     private @Nullable RecordIds ids;
 
     /** @param directory holds the store's files; null keeps the store in memory, for tests */
@@ -131,7 +131,8 @@ public final class StoreFeed implements RecordSink {
         try {
             flush();
         } catch (IOException failure) {
-            // A failed store must not keep its node in the cluster. What it lacks appears as a gap afterwards.
+            // Only log the failure, because a failed store must not prevent the node from leaving its cluster. The
+            // unwritten operations are later recorded as missed.
             LOG.warn("this node leaves its cluster with an incomplete store: {}", failure.getMessage());
         }
         files.noteFork(current, next);
