@@ -18,18 +18,22 @@ import org.trestle.cluster.disk.DurableFiles;
 import org.trestle.store.sqlite.SqliteEngine;
 
 /**
- * The directory of the store. A file is named after the {@linkplain RecordHead#history history} that it holds, so a node
- * that joins another cluster starts a new file, and finds its previous one again if the join is rolled back.
+ * The directory that holds the store's SQLite files. Each file is named after its {@linkplain RecordHead#history
+ * history}, the ID of one cluster's sequence of operations. A node that joins another cluster therefore starts a new
+ * file, and finds its previous one again if the join is rolled back.
  */
 final class StoreFiles {
-    /** How long the file of another history is kept after its last change. */
+    /** How long the SQLite file from a cluster to which this node no longer belongs is kept after its last change. */
     static final Duration FORMER_FILE_RETENTION = Duration.ofDays(7);
 
     private static final String DATABASE = ".db";
     private static final String DAMAGED = ".damaged";
     private static final String FORK = ".fork";
 
-    /** The suffixes of SQLite's files. The write-ahead log comes first, so that it never outlives its database. */
+    /**
+     * The suffixes of the two files of an SQLite database, in the order in which they are moved or deleted. The
+     * write-ahead log comes first, so that it never outlives its database.
+     */
     private static final List<String> PARTS = List.of("-wal", "");
 
     private final @Nullable Path directory;
@@ -66,7 +70,10 @@ final class StoreFiles {
         }
     }
 
-    /** Notes that the file of one history becomes that of {@code next} when that history is first opened. */
+    /**
+     * Writes a marker file when this node leaves its cluster with its data. When the store is first opened for
+     * {@code next}, the marker causes the SQLite file of {@code current} to be renamed and reused.
+     */
     void noteFork(RecordHead current, RecordHead next) throws IOException {
         if (directory != null) {
             create(directory);
@@ -75,7 +82,7 @@ final class StoreFiles {
         }
     }
 
-    /** Deletes the file of a history, which must be closed. */
+    /** Deletes the SQLite file with this history ID, including its write-ahead log. The file must be closed. */
     void delete(long history) throws IOException {
         if (directory != null) {
             for (String part : PARTS) {
@@ -84,7 +91,10 @@ final class StoreFiles {
         }
     }
 
-    /** Renames the closed file of a history, and returns its new path. It is kept until the store is complete again. */
+    /**
+     * Renames a damaged SQLite file, which must be closed, and returns its new path. The renamed file is kept until the
+     * store is complete again.
+     */
     @Nullable
     Path setAside(long history) throws IOException {
         if (directory == null) {
@@ -96,7 +106,10 @@ final class StoreFiles {
         return damaged;
     }
 
-    /** Deletes damaged files, and the files of other histories after {@link #FORMER_FILE_RETENTION}. */
+    /**
+     * Deletes the damaged files that were set aside. Also deletes the files from former clusters once they have been
+     * unchanged for {@link #FORMER_FILE_RETENTION}.
+     */
     void deleteObsolete(long history, Instant now) throws IOException {
         if (directory == null) {
             return;
@@ -136,7 +149,10 @@ final class StoreFiles {
         }
     }
 
-    /** Creates a missing file that only its owner can read. SQLite gives its write-ahead log the same permissions. */
+    /**
+     * Creates the file, readable only by its owner, if it does not exist. SQLite gives its write-ahead log the same
+     * permissions.
+     */
     private static Path ownerOnly(Path file) throws IOException {
         if (!Files.exists(file)) {
             Files.createFile(file, PosixFilePermissions.asFileAttribute(PosixFilePermissions.fromString("rw-------")));

@@ -21,7 +21,7 @@ public record StoreHealth(
         long freeBytes,
         @Nullable String problem) {
 
-    /** The names are part of the protocol between nodes. */
+    /** The states of a replica. The constants' names are sent between nodes, so they must not change. */
     public enum State {
         /** The copy reflects every operation that the node has applied. */
         COMPLETE,
@@ -29,7 +29,7 @@ public record StoreHealth(
         CATCHING_UP,
         /** The file cannot be opened or written, for example because the disk is full. The node keeps retrying. */
         FAILED,
-        /** The file has wrong content. It is rebuilt as soon as another node has a complete copy. */
+        /** The SQLite file is corrupt. It is rebuilt as soon as another node has a complete replica. */
         DAMAGED
     }
 

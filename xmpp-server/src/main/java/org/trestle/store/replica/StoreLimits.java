@@ -50,7 +50,7 @@ public record StoreLimits(int retentionDays, long archiveBytes, long keyedBytes,
         return tables.commit(Change.of().put(TABLE, KEY, value).build());
     }
 
-    /** Returns whether a copy in this condition can take more data. */
+    /** Returns whether a node whose store has this size and free disk space may accept more data under these limits. */
     public boolean hasRoom(StoreHealth health) {
         return health.writable()
                 && health.freeBytes() >= reserveBytes

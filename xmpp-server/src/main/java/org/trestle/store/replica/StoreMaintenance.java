@@ -14,16 +14,20 @@ import org.trestle.store.StoreOperation;
 import org.trestle.store.StoreWrite;
 
 /**
- * The store's periodic work. Every node reports whether it has room and deletes what is obsolete. The leader also enforces
- * the retention and the quota of archives, with operations in the log, so that all copies lose the same records.
+ * The store's periodic maintenance. Every node reports whether it has free space, and deletes obsolete files. The
+ * leader also enforces the archives' retention period and quota. It commits those deletions through the Raft log, so
+ * that all replicas delete the same records.
  */
 final class StoreMaintenance {
-    /** How long deletions are remembered for absent nodes. */
+    /**
+     * How long a node keeps the record of each deletion, so that a node that was down can still learn of it when it
+     * catches up.
+     */
     static final Duration DELETION_RETENTION = Duration.ofDays(30);
 
     static final Duration INTERVAL = Duration.ofSeconds(5);
 
-    /** Retention and quotas are enforced in every run with this multiple. */
+    /** Retention and quotas are enforced once in this many maintenance runs. */
     static final int RUNS_PER_EXPIRY = 12;
 
     private static final int RECORDS_PER_DELETION = 1_000;
@@ -63,7 +67,7 @@ final class StoreMaintenance {
         expiryDue = true;
     }
 
-    @SuppressWarnings("NonAtomicVolatileUpdate") // Runs never overlap.
+    @SuppressWarnings("NonAtomicVolatileUpdate") // The non-atomic update of a volatile field is safe, because runs never overlap.
     private void run() {
         if (closed) {
             return;
@@ -80,18 +84,22 @@ final class StoreMaintenance {
         expiryDue = false;
         backlog = false;
         long started = timers.nanos();
-        // Any task makes the store's thread measure the free space again.
+        // Submit an empty task first, because the store's thread refreshes the free disk space when it runs a task.
         monitor.watch(worker.submit(head.history(), 0, copy -> true)
                         .thenCompose(measured -> admission.publish())
                         .thenCompose(published -> expire ? expire(head) : CompletableFuture.completedFuture(false)))
                 .whenComplete((more, failure) -> {
-                    // While there is a backlog, deletions take at most half of the store's time.
+                    // If more deletions are due, run again after a pause as long as this run, so that deletions take at
+                    // most half of the store's time.
                     backlog = failure == null && more;
                     timers.after(backlog ? Duration.ofNanos(timers.nanos() - started) : INTERVAL, this::run);
                 });
     }
 
-    /** Completes with true if records were deleted, in which case more may be due. */
+    /**
+     * Enforces the retention period and the archive quota. Completes with true if records were deleted, in which case
+     * more may be due.
+     */
     private CompletionStage<Boolean> expire(RecordHead head) {
         if (!worker.health().isComplete()) {
             return CompletableFuture.completedFuture(false);

@@ -29,8 +29,9 @@ import org.trestle.store.sqlite.OperationBatch;
 import org.trestle.store.sqlite.SequenceGap;
 
 /**
- * The requests between the nodes' stores: forwarded reads, batches of missed operations, and health. A request begins with
- * the history and the last operation that the answer must reflect. A node never forwards such a request again.
+ * The RPCs between the nodes' stores: forwarded reads, batches of missed operations, and health queries. Each request
+ * identifies the sequence of operations (its history ID) and the last operation that the reply must reflect. The
+ * receiving node never forwards a request.
  */
 final class StoreRpc {
     private static final String QUERY = "store-query";
@@ -82,7 +83,10 @@ final class StoreRpc {
                         }));
     }
 
-    /** A copy counts as complete for another node only if it has reached that node's head. */
+    /**
+     * Answers another node's health query. This replica is reported as complete only if it has also reached the last
+     * operation that the asking node has applied.
+     */
     private CompletionStage<StoreHealth> healthAt(StoreDecoder request) {
         if (!request.flag()) {
             return CompletableFuture.completedFuture(worker.health());
@@ -139,7 +143,7 @@ final class StoreRpc {
                 QueryCodec::readKeyedPage);
     }
 
-    /** Fetches the first operations of a gap from any node that has them. */
+    /** Fetches the first batch of a range of missed operations from any node that has them. */
     CompletionStage<OperationBatch> copy(long history, SequenceGap gap) {
         return askAny(
                 COPY,

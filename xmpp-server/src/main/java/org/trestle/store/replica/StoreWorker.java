@@ -23,21 +23,30 @@ import org.trestle.store.codec.OperationCodec;
 import org.trestle.store.codec.SequencedOperation;
 
 /**
- * The store's only thread, with its bounded queues of operations and tasks. The thread starts with the first record, so a
- * node without stored data does not load SQLite. A task runs after all operations that were queued before it. Thread-safe.
+ * The store's only thread, with its bounded queues of operations and tasks. The thread starts with the first operation,
+ * so a node without stored data does not load SQLite. A task runs after all operations that were queued before it.
+ * Thread-safe.
  */
 final class StoreWorker {
-    /** The apply thread waits while this much is queued. */
+    /**
+     * The size limit of the operation queue. The thread that applies the Raft log blocks while the limit is reached.
+     */
     static final int MAX_QUEUED_BYTES = 4 << 20;
 
     static final int MAX_QUEUED_TASKS = 4_096;
 
     private static final Logger LOG = LoggerFactory.getLogger(StoreWorker.class);
 
-    /** Without a task, the thread is woken only for this much work, or after {@link #POLL_MILLIS}. */
+    /**
+     * The amount of queued operations that wakes the store's thread early. Smaller amounts are batched until a task
+     * arrives or {@link #POLL_MILLIS} has passed.
+     */
     private static final int WAKE_UP_BYTES = 128 << 10;
 
-    /** Stands in for a notice, of which the file needs only the number. */
+    /**
+     * An empty placeholder that is queued instead of each {@link StoreOperation.Notice}. Notices are not stored, but
+     * SQLite must still account for their sequence numbers.
+     */
     private static final byte[] EMPTY_NOTICE = OperationCodec.encode(new StoreOperation.Notice("", new byte[0]));
 
     private static final long POLL_MILLIS = 250;
@@ -45,12 +54,18 @@ final class StoreWorker {
     private static final int OPERATION_OVERHEAD_BYTES = 64;
     private static final long DISK_CHECK_NANOS = Duration.ofSeconds(1).toNanos();
 
-    /** How long a task waits for this node to apply the operations that it must see. */
+    /**
+     * How long a task may wait for this node to apply the operations that the task must see. After that, the task
+     * fails.
+     */
     private static final long TASK_TIMEOUT_NANOS = Duration.ofSeconds(2).toNanos();
 
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
 
-    /** A task that may run once the operations of {@code history} up to {@code sequence} have been received. */
+    /**
+     * A queued task. It may run once this node has received all operations up to {@code sequence} from the cluster that
+     * {@code history} identifies.
+     */
     private record QueuedTask<T>(
             long history, long sequence, long deadline, StoreTask<T> task, CompletableFuture<T> result) {}
 
@@ -73,7 +88,10 @@ final class StoreWorker {
     private volatile @Nullable RecordHead received;
     private volatile boolean failed;
 
-    /** Whether operations were dropped during a failure and have not been copied from another node yet. */
+    /**
+     * Whether operations were discarded because the queue was full during a write failure, and have not been fetched
+     * from another node yet.
+     */
     private volatile boolean dropped;
 
     private volatile StoreHealth health;
@@ -90,7 +108,9 @@ final class StoreWorker {
         return health;
     }
 
-    /** Sets the listener for changes of the copy's state. It runs on the store's thread. */
+    /**
+     * Sets the listener that is called, on the store's thread, when the health state of this node's replica changes.
+     */
     void onHealthChanged(Runnable listener) {
         onHealthChanged = listener;
     }
@@ -100,7 +120,7 @@ final class StoreWorker {
         return operations.sum();
     }
 
-    /** Returns whether tasks are being refused for lack of room, or nearly so. */
+    /** Returns whether the task queue is at least half full, so that new tasks are or may soon be refused. */
     boolean isBusy() {
         lock.lock();
         try {
@@ -110,7 +130,10 @@ final class StoreWorker {
         }
     }
 
-    /** Measures the free space while the store's thread has not started. It is one system call. */
+    /**
+     * Refreshes the free disk space in the health report if the store's thread, which normally does this, has not
+     * started. It costs one system call.
+     */
     void checkDisk() {
         lock.lock();
         try {
@@ -131,21 +154,26 @@ final class StoreWorker {
         return received;
     }
 
-    /** Returns whether the Raft log is the only place on this node that has some of the received operations. */
+    /**
+     * Returns whether some received operations are not in SQLite because of a write failure, so that this node has them
+     * only in its Raft log.
+     */
     boolean dependsOnLog() {
         return failed || dropped;
     }
 
     /**
-     * Queues the records that end at {@code head}, and waits while the queue is full. If the store has failed, waiting
-     * would stop the whole node, so the records are dropped instead and become a gap.
+     * Queues the operations of one Raft log entry; {@code head} is the position of the last one. Blocks while the queue
+     * is full. If the store has failed, blocking would stall the whole node, so the operations are dropped instead and
+     * fetched from another node later.
      */
     void receive(@Nullable RecordHead head, List<byte[]> records) {
         lock.lock();
         try {
             RecordHead before = received;
             if (head == null || before == null || before.history() != head.history()) {
-                // The node has switched to another log. If it returns to the old one, that log is replayed.
+                // The node has switched to another Raft log, so discard the queued operations. If it switches back, the
+                // old log is replayed and delivers them again.
                 queue.clear();
                 queuedBytes = 0;
                 dropped = false;
@@ -181,13 +209,16 @@ final class StoreWorker {
         }
     }
 
-    /** Runs a task once the copy has the operations up to {@code sequence}. Fails with a {@link StoreException}. */
+    /**
+     * Runs a task on the store's thread once this node's replica has the operations up to {@code sequence}. On failure,
+     * the result completes with a {@link StoreException}.
+     */
     <T> CompletableFuture<T> submit(long history, long sequence, StoreTask<T> task) {
         CompletableFuture<T> result = new CompletableFuture<>();
         lock.lock();
         try {
-            // A task with the sequence number 0 is the store's own, of which there are few. It is never refused for
-            // lack of room.
+            // Internal tasks, which have the sequence number 0, are exempt from the queue limit. There are only a few
+            // of them.
             if (closed || (tasks.size() >= MAX_QUEUED_TASKS && sequence > 0)) {
                 return CompletableFuture.failedFuture(
                         unavailable(closed ? "the node is stopping" : "the store is busy"));
@@ -251,7 +282,7 @@ final class StoreWorker {
             boolean hadFailed = copy.hasFailed();
             copy.follow(head);
             if (hadFailed && !copy.hasFailed()) {
-                requeue(ready); // The queued operations must be applied first.
+                requeue(ready); // The store has just recovered, so the tasks are requeued to run after the operations that piled up during the failure.
             } else {
                 batch.forEach(copy::apply);
                 copy.maintain();
@@ -316,7 +347,7 @@ final class StoreWorker {
             LOG.debug("a task of the store failed", cause);
             failure = unavailable("the store cannot be read: " + Failures.describe(cause));
         }
-        publishHealth(); // The receiver of the result also sees the state that the task has left.
+        publishHealth(); // The health is published before the result completes, so that the caller sees the task's effect on it.
         if (failure == null) {
             task.result.complete(value);
         } else {
@@ -335,8 +366,9 @@ final class StoreWorker {
         if (failed != copy.hasFailed() || dropped) {
             lock.lock();
             try {
-                // The dropped operations appear as a gap only in the round after the one in which the copy has
-                // recovered.
+                // Clear "dropped" only when the store has recovered, drained its queue and is complete. Right after a
+                // recovery the store can still look complete, because the dropped operations are marked as missing only
+                // in the next round.
                 dropped &= failed || !queue.isEmpty() || !health.isComplete();
                 failed = copy.hasFailed();
                 hasRoom.signalAll();
@@ -349,7 +381,10 @@ final class StoreWorker {
         }
     }
 
-    /** Releases everybody who waits for this thread, also if it has ended with an error. */
+    /**
+     * Fails the queued tasks and wakes all blocked callers when the store's thread ends, whether normally or with an
+     * error.
+     */
     private void stopped() {
         List<QueuedTask<?>> abandoned;
         lock.lock();

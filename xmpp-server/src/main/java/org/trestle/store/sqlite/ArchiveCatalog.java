@@ -87,7 +87,10 @@ final class ArchiveCatalog {
                 max);
     }
 
-    /** Returns read-only rows of the archives above a size, largest first. Scans the table. */
+    /**
+     * Returns the archives that are larger than {@code bytes}, largest first. It scans the whole table. The results
+     * bypass the cache and must not be modified.
+     */
     List<Counters> largerThan(long bytes, int max) throws SQLException {
         save();
         return database.list(
@@ -97,7 +100,10 @@ final class ArchiveCatalog {
                 max);
     }
 
-    /** Hides an archive from all operations. Its name is free for a new archive at once. */
+    /**
+     * Marks an archive as deleted, so that no operation sees it and its name can be reused at once. Its records are
+     * removed later in the background.
+     */
     void detach(Counters archive) throws SQLException {
         cache.remove(archive.name);
         database.update("UPDATE archives SET detached = id WHERE id = ?", archive.id);

@@ -13,8 +13,9 @@ import org.trestle.store.codec.SequencedOperation;
 import org.trestle.store.sqlite.ArchiveCatalog.Counters;
 
 /**
- * Adds records to archives and removes them. Every deletion takes the number of its operation, {@code by}, and affects
- * only records with lower numbers. It can therefore run again after missed records have been copied in.
+ * Adds records to archives and removes them. Each deleting method takes the sequence number of its operation,
+ * {@code by}, and affects only records with lower numbers. A deletion can therefore safely be repeated after missed
+ * records have been copied from another node.
  */
 final class ArchiveWriter {
     /** The approximate size of a record's names and index rows, which counts towards the size of its archive. */
@@ -108,7 +109,10 @@ final class ArchiveWriter {
         }
     }
 
-    /** Removes the records up to and including a position. A whole archive is removed in the background. */
+    /**
+     * Removes an archive's records up to and including a position. If that deletes the whole archive, it is only marked
+     * as deleted here and is purged in the background.
+     */
     void trim(ArchiveName name, RecordPosition through, long by) throws SQLException {
         Counters archive = catalog.find(name);
         if (archive == null) {
@@ -155,7 +159,8 @@ final class ArchiveWriter {
                 return;
             }
             for (RecordPosition position : positions) {
-                // The entries of detached archives are left to the background removal.
+                // Remove the record from each live archive that lists it. Entries in deleted archives are left to the
+                // background purge.
                 for (ArchiveEntry entry : entries(load(position))) {
                     Counters archive = listing(entry.archive(), position);
                     if (archive != null) {
@@ -177,7 +182,7 @@ final class ArchiveWriter {
         Counters archive = catalog.anyDetached();
         hasDetached = archive != null;
         if (archive != null) {
-            archive.records = Long.MAX_VALUE; // The counters of a detached archive are not maintained.
+            archive.records = Long.MAX_VALUE; // A deleted archive's record count is not maintained, so a short batch is the sign that the archive is empty.
             if (removeOldest(archive, new RecordPosition(Long.MAX_VALUE, 0), Long.MAX_VALUE) < BATCH_RECORDS) {
                 catalog.delete(archive);
             }
@@ -185,7 +190,10 @@ final class ArchiveWriter {
         return hasDetached;
     }
 
-    /** Returns the position up to which an archive must be trimmed to free some bytes, within {@code maxRecords}. */
+    /**
+     * Returns the position up to which an archive must be trimmed to free {@code bytes} bytes, removing at most
+     * {@code maxRecords} records. Returns null if there is nothing to remove.
+     */
     @Nullable
     RecordPosition trimPosition(Counters archive, long bytes, int maxRecords) throws SQLException {
         RecordPosition last = null;

@@ -11,19 +11,26 @@ import org.jspecify.annotations.Nullable;
 final class CopyProgress {
     static final long NO_REDO = -1;
 
-    /** The last operation that this copy has applied or recorded as missed. */
+    /** The sequence number of the last operation that this replica has either applied or marked as missed. */
     long head;
 
-    /** The deletions after this operation must run again, because older records were copied in after them. */
+    /**
+     * Deletions with a sequence number above this one must be repeated, because missed older records were copied in
+     * after those deletions ran. {@link #NO_REDO} if there are none.
+     */
     long redoAfter = NO_REDO;
 
     /**
-     * The head of the node from which records were copied. That node had already dropped records that the operations up
-     * to there overwrite, so this copy is incomplete until it has applied them.
+     * The highest sequence number reached by any node from which missed records were copied. That node did not send
+     * records that its later operations had overwritten or deleted, so this replica is incomplete until it has reached
+     * this number too.
      */
     long sourceHead;
 
-    /** This copy no longer knows the deletions up to this operation. */
+    /**
+     * The sequence number up to which this replica has purged its list of deletions. It cannot pass those deletions on
+     * to a node that missed them.
+     */
     long forgottenThrough;
 
     private final SqliteDatabase database;
@@ -54,7 +61,7 @@ final class CopyProgress {
         return gaps.isEmpty() ? null : gaps.get(0);
     }
 
-    /** Returns the last number of the unbroken range of operations that this copy has after {@code after}. */
+    /** Returns the highest sequence number N such that this replica has every operation after {@code after} up to N. */
     long availableThrough(long after) {
         for (SequenceGap gap : gaps) {
             if (gap.through() > after) {
@@ -68,16 +75,20 @@ final class CopyProgress {
         return gaps.stream().mapToLong(gap -> gap.through() - gap.after()).sum();
     }
 
-    /** Records the operations after the head and up to {@code sequence} as missed. */
+    /** Marks all operations after the last known one ({@code head}), up to {@code sequence}, as missed. */
     void skipTo(long sequence) {
         if (sequence > head) {
-            // An empty copy holds nothing that a missed deletion could affect.
+            // The third argument says from which operation on the deletions are needed. An empty replica needs none
+            // from the gap, because it has no records to delete.
             gaps.add(new SequenceGap(head, sequence, head == 0 ? sequence : head));
             head = sequence;
         }
     }
 
-    /** Records that the gap which starts after {@code after} is filled up to {@code through}, if there is such a gap. */
+    /**
+     * Marks the missed operations after {@code after} and up to {@code through} as received. Returns false, and changes
+     * nothing, unless a gap starts right after {@code after}.
+     */
     boolean fill(long after, long through) {
         for (int i = 0; i < gaps.size(); i++) {
             SequenceGap gap = gaps.get(i);

@@ -12,7 +12,10 @@ import org.trestle.store.KeyedRecord;
 import org.trestle.store.StoreOperation;
 import org.trestle.store.codec.SequencedOperation;
 
-/** The keyed records. For each key, the write with the highest number wins, in whatever order the writes arrive. */
+/**
+ * The SQLite table of key-value records. For each key, the write with the highest sequence number wins, regardless of
+ * the order in which writes arrive.
+ */
 final class KeyedTable {
     private static final String WITH_VALUES = "SELECT " + OperationRows.COLUMNS + ", key, size FROM keyed ";
     private static final String WITHOUT_VALUES = "SELECT sequence, time, 0, 0, key, size FROM keyed ";
@@ -38,7 +41,10 @@ final class KeyedTable {
                 stored.body());
     }
 
-    /** Deletes the matching records that operations before {@code by} have written. */
+    /**
+     * Deletes the owner's record with this key or, if {@code prefix} is set, all records whose keys start with it. Only
+     * records with a sequence number below {@code by} are deleted.
+     */
     void delete(String owner, String key, boolean prefix, long by) throws SQLException {
         database.update(
                 "DELETE FROM keyed WHERE owner = ? AND key BETWEEN ? AND ? AND +sequence < ?",

@@ -1,11 +1,11 @@
 package org.trestle.store.sqlite;
 
 /**
- * A range of operations that this copy of the store has missed.
+ * A range of operations that this replica of the store has missed.
  *
- * @param after the last operation before the range
- * @param through the last operation of the range
- * @param since the records that this copy already has may have been deleted by any operation after this one, so the node
- *     that fills the gap must still know those deletions
+ * @param after the sequence number of the last operation before the range
+ * @param through the sequence number of the last operation in the range
+ * @param since the node that fills the gap must still know all deletions after this sequence number, because they may
+ *     apply to records that this replica already has
  */
 public record SequenceGap(long after, long through, long since) {}

@@ -25,7 +25,7 @@ final class SqliteArchiveReader {
     private static final String RANGE =
             " e.archive = ? AND (e.time, e.sequence) > (?, ?) AND (e.time, e.sequence) < (?, ?)";
 
-    /** The positions strictly between two others. */
+    /** A range of record positions. Both bounds are exclusive. */
     private record Range(RecordPosition after, RecordPosition before) {
         Range narrow(@Nullable RecordPosition lower, @Nullable RecordPosition upper) {
             return new Range(
@@ -207,7 +207,8 @@ final class SqliteArchiveReader {
                 }
             }
         }
-        // A damaged index must never reveal the record of another owner.
+        // The index lists a record that does not belong to this archive. Report corruption instead of returning it,
+        // because it may be another user's message.
         throw new StoreDamageException(
                 "record " + stored.sequence() + " is listed in an archive that it does not belong to");
     }

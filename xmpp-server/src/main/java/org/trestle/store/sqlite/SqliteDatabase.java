@@ -15,13 +15,13 @@ import org.jspecify.annotations.Nullable;
 import org.sqlite.JDBC;
 
 /**
- * The only connection to the store's file, with its prepared statements. A transaction is always open. Reads see its
- * changes, so commits can be rare: the Raft log makes writes durable in the meantime.
+ * The only connection to the store's SQLite file, with its prepared statements. A transaction is always open, and reads
+ * see its uncommitted changes. Commits can be infrequent, because the Raft log keeps writes durable until then.
  */
 final class SqliteDatabase implements AutoCloseable {
     static final int PAGE_BYTES = 4096;
 
-    /** The page cache is outside the heap, and is allocated as it fills. */
+    /** The maximum size of SQLite's page cache, which is allocated on demand outside the Java heap. */
     private static final int CACHE_KIB = 16 << 10;
 
     private static final List<String> PRAGMAS = List.of(
@@ -58,7 +58,7 @@ final class SqliteDatabase implements AutoCloseable {
         SqliteLibrary.load();
         Properties options = new Properties();
         options.setProperty("jdbc.get_generated_keys", "false");
-        // A URI escapes the characters of a path that the driver would take for options.
+        // Pass the path as a URI, which escapes characters that the driver would otherwise parse as options.
         String location = file == null ? ":memory:" : file.toUri().toASCIIString();
         SqliteDatabase database = new SqliteDatabase(JDBC.createConnection(JDBC.PREFIX + location, options));
         try {
@@ -73,7 +73,7 @@ final class SqliteDatabase implements AutoCloseable {
         }
     }
 
-    /** Runs a script that is not worth preparing, to its end. */
+    /** Runs one or more SQL statements to completion, without caching a prepared statement. */
     void execute(String sql) throws SQLException {
         try (Statement statement = connection.createStatement()) {
             statement.executeUpdate(sql);

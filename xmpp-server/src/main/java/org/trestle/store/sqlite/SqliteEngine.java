@@ -18,9 +18,11 @@ import org.trestle.store.codec.RecordPosition;
 import org.trestle.store.codec.SequencedOperation;
 
 /**
- * One node's copy of the store. Its content depends only on the operations, and not on the order in which they arrive:
- * missed operations can be filled in later, and all deletions since then run again. After any {@link SQLException} from a
- * method that writes, the engine must be closed, which discards everything since the last commit.
+ * One node's replica of the store, in SQLite. Operations may arrive out of order with the same result: after missed
+ * operations are filled in, all later deletions are repeated.
+ *
+ * <p>If a method that writes throws {@link SQLException}, the caller must close the engine, which discards everything
+ * since the last commit.
  */
 public final class SqliteEngine implements AutoCloseable {
     private static final int REDO_BATCH = 50;
@@ -85,7 +87,7 @@ public final class SqliteEngine implements AutoCloseable {
         return progress.availableThrough(sequence - 1) < sequence;
     }
 
-    /** Returns the number of operations in all gaps. */
+    /** Returns the number of operations that this replica has missed and must still fetch. */
     public long missing() {
         return progress.missing();
     }
@@ -99,7 +101,10 @@ public final class SqliteEngine implements AutoCloseable {
         return changed;
     }
 
-    /** Applies an operation from the log, unless this copy has it already. Operations before it are recorded as missed. */
+    /**
+     * Applies an operation from the Raft log, unless this replica has it already. Any sequence numbers skipped since
+     * the last known operation are marked as missed.
+     */
     public void apply(SequencedOperation operation) throws SQLException {
         long sequence = operation.sequence();
         if (sequence > progress.head) {
@@ -111,19 +116,25 @@ public final class SqliteEngine implements AutoCloseable {
         store(operation);
     }
 
-    /** Records the operations up to {@code sequence} as missed, unless this copy has them. */
+    /** Advances to {@code sequence}, and marks the operations between the last known one and that number as missed. */
     public void skipTo(long sequence) {
         changed |= sequence > progress.head;
         progress.skipTo(sequence);
     }
 
-    /** Moves the head forward over numbers that no operation has, or whose operations are all irrelevant. */
+    /**
+     * Advances to {@code sequence} without marking the skipped operations as missed. Use it when the skipped numbers
+     * were never assigned, or when their operations no longer matter.
+     */
     public void startAfter(long sequence) {
         changed |= sequence > progress.head;
         progress.head = Math.max(progress.head, sequence);
     }
 
-    /** Stores what another copy has of the gap that starts after {@code after}. Does nothing if there is no such gap. */
+    /**
+     * Stores a batch of missed operations from another replica. {@code after} is the last sequence number before the
+     * gap that it fills; if no gap starts there, nothing happens.
+     */
     public void fill(long after, OperationBatch batch) throws SQLException {
         if (progress.fill(after, batch.through())) {
             changed = true;
@@ -144,14 +155,18 @@ public final class SqliteEngine implements AutoCloseable {
         changed = true;
     }
 
-    /** Copies the intact rows of a damaged file into this empty copy, whose head becomes the last of them. */
+    /**
+     * Copies the readable rows of a damaged SQLite file into this replica, which must be empty. The replica then
+     * continues from the highest sequence number among those rows.
+     */
     public void salvage(Path damaged) throws SQLException {
         StoreSalvage.read(damaged, operation -> {
             startAfter(operation.sequence());
             store(operation);
         });
         progress.redoAfter = 0;
-        // Another node cannot rely on this copy for the deletions that it has missed.
+        // Some deletions may have been lost with the damaged rows, so mark all of them as purged. Other nodes then do
+        // not rely on this replica for deletions that they missed.
         progress.forgottenThrough = progress.head;
     }
 
@@ -198,7 +213,11 @@ public final class SqliteEngine implements AutoCloseable {
         // A Clear needs no work here, because the caller replaces the whole file before it applies one.
     }
 
-    /** Returns what this copy has of the operations in a range, in a batch of about {@code maxBytes}. The batch ends before a gap. */
+    /**
+     * Reads the operations after {@code after} and up to {@code last} that this replica still holds, for copying
+     * elsewhere. The batch ends early at about {@code maxBytes}, or before the first operation that this replica has
+     * missed.
+     */
     public OperationBatch scan(long after, long last, int maxBytes) throws SQLException {
         long through = Math.min(last, progress.availableThrough(after));
         if (through <= after && last > after) {
@@ -227,7 +246,10 @@ public final class SqliteEngine implements AutoCloseable {
         return reader.query(query);
     }
 
-    /** Returns a page with version 0. */
+    /**
+     * Reads one page of key-value records. The page's version is always 0; the caller supplies the real version from
+     * the replicated tables.
+     */
     public KeyedPage read(KeyQuery query) throws SQLException {
         return keyed.read(query);
     }
@@ -242,7 +264,10 @@ public final class SqliteEngine implements AutoCloseable {
         return keyed.ownersAfter(after, max);
     }
 
-    /** Returns the amount of data of one owner, or of all for null, which scans the tables of archives and owners. */
+    /**
+     * Returns the amount of data of one owner, or of all owners if {@code owner} is null. The latter scans the tables
+     * of archives and owners.
+     */
     public StoreTotals totals(@Nullable String owner) throws SQLException {
         catalog.save();
         String filter = owner == null ? "?1 = ''" : "owner = ?1";
@@ -265,8 +290,9 @@ public final class SqliteEngine implements AutoCloseable {
     }
 
     /**
-     * Returns operations that remove at most about {@code maxRecords} records, which are older than {@code before} or
-     * the oldest of archives above {@code maxArchiveBytes}. Small operations keep other work from waiting.
+     * Returns the next deletions that enforce the limits: for records older than {@code before}, or else for the oldest
+     * records of archives larger than {@code maxArchiveBytes}. They remove at most about {@code maxRecords} records, so
+     * that other work is not held up.
      */
     public List<StoreOperation> overdueDeletions(long before, long maxArchiveBytes, int maxRecords)
             throws SQLException {
@@ -276,7 +302,8 @@ public final class SqliteEngine implements AutoCloseable {
                     row -> row.getLong(1),
                     before,
                     maxRecords);
-            // The records of deleted archives remain until they have been purged, and would be selected again.
+            // Expire nothing while deleted archives await the background purge. Their records would survive the Expire
+            // operation and be selected again on every run.
             return writer.hasDetached()
                     ? List.of()
                     : List.of(new StoreOperation.Expire(last == null ? before : last + 1));
@@ -293,7 +320,11 @@ public final class SqliteEngine implements AutoCloseable {
         return trims;
     }
 
-    /** Returns an operation that evicts about the oldest {@code maxRecords} records within these bounds, with the tightest bounds. */
+    /**
+     * Returns an operation that evicts the oldest records, about {@code maxRecords} of them, among those older than
+     * {@code before} with sequence numbers up to {@code through}. The operation's bounds are narrowed to just those
+     * records. The result is empty if there is nothing to evict now.
+     */
     public Optional<StoreOperation.Evict> nextEviction(long before, long through, int maxRecords) throws SQLException {
         String candidates = " FROM records INDEXED BY records_by_time WHERE time < ? AND sequence <= ?";
         long end = database.number(
@@ -301,14 +332,18 @@ public final class SqliteEngine implements AutoCloseable {
                 before,
                 through,
                 maxRecords);
-        // The records of deleted archives remain until they have been purged, and would be selected again.
+        // Evict nothing while deleted archives await the background purge. Their records would survive the Evict
+        // operation and be selected again on every run.
         return end == 0 || writer.hasDetached()
                 ? Optional.empty()
                 : Optional.of(new StoreOperation.Evict(
                         end, database.number("SELECT max(sequence)" + candidates, end, through)));
     }
 
-    /** Forgets some of the deletions before a time. A node that has missed one of them must copy the whole store. */
+    /**
+     * Purges one batch of entries older than {@code before} from the list of past deletions. A node that missed one of
+     * these deletions must then copy the whole store to catch up.
+     */
     public void forgetDeletions(long before) throws SQLException {
         long[] found = {0};
         database.visit("SELECT sequence, time FROM deletions ORDER BY sequence LIMIT " + FORGET_BATCH, row -> {
@@ -333,7 +368,10 @@ public final class SqliteEngine implements AutoCloseable {
         return progress.redoAfter != CopyProgress.NO_REDO && progress.firstGap() == null;
     }
 
-    /** Does a few milliseconds of background work: repeats deletions, purges deleted archives, or shrinks the file. */
+    /**
+     * Does a few milliseconds of background work: reapplies deletions to records that were copied in late, purges
+     * deleted archives, or shrinks the file.
+     */
     public void backgroundStep() throws SQLException {
         if (needsRedo()) {
             List<SequencedOperation> deletions = database.list(
@@ -360,7 +398,10 @@ public final class SqliteEngine implements AutoCloseable {
         }
     }
 
-    /** Makes all changes durable. Afterwards no file contains the content of the records that they removed. */
+    /**
+     * Makes all changes durable. Afterwards, neither the database file nor its write-ahead log contains the content of
+     * deleted records.
+     */
     public void commit() throws SQLException {
         if (!changed) {
             return;

@@ -12,7 +12,7 @@ import org.trestle.store.codec.SequencedOperation;
 final class StoreSalvage {
     private static final Logger LOG = LoggerFactory.getLogger(StoreSalvage.class);
 
-    /** No operation has a higher number. */
+    /** An upper bound for the sequence numbers of operations. */
     private static final long MAX_SEQUENCE = 1L << 48;
 
     private static final int SINGLE_STEPS = 1_000;
@@ -54,7 +54,8 @@ final class StoreSalvage {
                 if (!StoreDamageException.isDamage(failure)) {
                     throw failure;
                 }
-                // The steps grow slowly, so that few intact rows behind the damage are skipped with it.
+                // Skip past the damaged rows, first one sequence number at a time and then in slowly growing steps, so
+                // that few intact rows are skipped with them.
                 after += ++failures < SINGLE_STEPS ? 1 : (after - lastIntact) / SINGLE_STEPS + 1;
                 continue;
             }

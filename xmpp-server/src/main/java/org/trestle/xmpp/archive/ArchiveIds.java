@@ -10,8 +10,9 @@ import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.xml.XmlWriter;
 
 /**
- * The IDs of archived messages (XEP-0359). The store normally derives an ID from the message's place in the log. An ID
- * that a table row of the same command must contain is needed before the commit, and is generated here.
+ * The IDs of archived messages (XEP-0359). The store normally derives an ID from the message's position in the Raft
+ * log, which is known only after the commit. When the same commit must also write the ID into a table row, this class
+ * generates the ID in advance.
  */
 public final class ArchiveIds {
     private static final int TIME_BYTES = 6;
@@ -36,7 +37,10 @@ public final class ArchiveIds {
         return id.length() == (TIME_BYTES + RANDOM_BYTES) / 3 * 4;
     }
 
-    /** Returns the message with its ID in the archive of {@code owner}. */
+    /**
+     * Returns a copy of the message with a {@code stanza-id} element (XEP-0359) that gives its ID in the archive of
+     * {@code owner}.
+     */
     public static Message stamped(Message message, BareJid owner, String id) {
         byte[] before = message.payload();
         // A bare JID contains no character that must be escaped in an attribute.

@@ -7,8 +7,9 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.StanzaCodec;
 
 /**
- * The stored form of a message in the archive of an account: a version byte, followed by the {@link StanzaCodec}
- * encoding. The message has both addresses and lacks the account's stanza ID, so two archives can share one record.
+ * The stored form of a message in an account's archive: a version byte, followed by the {@link StanzaCodec} encoding.
+ * The message is stored with its {@code from} and {@code to} addresses and without a stanza ID, so the sender's and the
+ * recipient's archives can share one record.
  */
 public final class ArchivePayload {
     private static final int VERSION = 1;

@@ -38,10 +38,16 @@ public record ArchiveRequest(ArchiveQuery query, @Nullable String queryId, boole
     /** The size of a page if the client names none. */
     public static final int DEFAULT_PAGE_MESSAGES = 50;
 
-    /** A page is written at once, so it must fit into the session's queue of unacknowledged stanzas. */
+    /**
+     * The maximum number of messages in a page. A page is sent all at once, so it must fit into the session's queue of
+     * unacknowledged stanzas (XEP-0198).
+     */
     public static final int MAX_PAGE_MESSAGES = 250;
 
-    /** Paging by index reads the messages that it skips. */
+    /**
+     * The highest page index (XEP-0059) that a client may request. It is limited because all messages before the index
+     * must be read to skip them.
+     */
     private static final int MAX_INDEX = 10_000;
 
     /** The query ID is limited because every result repeats it. */
@@ -136,7 +142,8 @@ public record ArchiveRequest(ArchiveQuery query, @Nullable String queryId, boole
                 }
                 query.peer(with.toString());
             }
-            // Archives count milliseconds, so a start between two of them excludes the earlier one.
+            // Round the start time up, because archives store whole milliseconds and must not return a message from
+            // before the start.
             case "start" -> query.start(time(value).plusNanos(999_999).toEpochMilli());
             case "end" -> query.end(time(value).toEpochMilli());
             case "after-id" -> query.afterId(value);
@@ -164,7 +171,10 @@ public record ArchiveRequest(ArchiveQuery query, @Nullable String queryId, boole
         }
     }
 
-    /** Returns the index of the page, which counts only if the request has neither {@code after} nor {@code before}. */
+    /**
+     * Applies the paging parameters of an XEP-0059 {@code set} element to the query. Returns the requested index, or 0
+     * if the element has {@code after} or {@code before}, which take precedence.
+     */
     private static int readPage(Element set, ArchiveQuery.Builder query) throws StanzaErrorException {
         String indexText = text(set, "index");
         long index = indexText == null ? 0 : number("index", indexText);

@@ -91,7 +91,10 @@ public final class ArchiveResults {
                 .build();
     }
 
-    /** Returns the position of the page's first record in the result set, or null if only counting could tell. */
+    /**
+     * Returns the index of the page's first record in the whole result set (XEP-0059), or null if it is unknown without
+     * counting the matches.
+     */
     private static @Nullable String firstIndex(ArchiveRequest request, ArchivePage page) {
         ArchiveQuery query = request.query();
         if (query.pageAfter() == null && (!query.fromEnd() || page.complete())) {

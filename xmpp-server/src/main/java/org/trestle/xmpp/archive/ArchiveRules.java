@@ -17,16 +17,16 @@ public final class ArchiveRules {
             List.of("no-store", "no-permanent-store"),
             element -> element.namespace().equals(HINTS));
 
-    /** The namespaces whose elements are content even without a body. */
+    /** The namespaces of elements that make a message worth archiving even if it has no body. */
     private static final Set<String> CONTENT = Set.of(
-            "eu.siacs.conversations.axolotl", // OMEMO
+            "eu.siacs.conversations.axolotl", // Legacy OMEMO encryption (XEP-0384).
             "urn:xmpp:omemo:2",
-            "urn:xmpp:eme:0", // The marker of any encryption
+            "urn:xmpp:eme:0", // Explicit Message Encryption (XEP-0380), which marks any encrypted message.
             "urn:xmpp:openpgp:0",
             "jabber:x:encrypted",
-            "jabber:x:conference", // Invitations
+            "jabber:x:conference", // Direct invitations to rooms (XEP-0249).
             "jabber:x:oob",
-            "urn:xmpp:sfs:0", // Files
+            "urn:xmpp:sfs:0", // Stateless file sharing (XEP-0447).
             "urn:xmpp:call-invites:0",
             "urn:xmpp:reactions:0",
             "urn:xmpp:message-retract:1",

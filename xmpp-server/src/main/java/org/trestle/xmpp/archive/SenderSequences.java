@@ -7,15 +7,18 @@ import org.trestle.cluster.api.Row;
 import org.trestle.xmpp.jid.Jid;
 
 /**
- * The replicated table that holds the sequence number of each session's last archived message. The state machine rejects
- * a change whose number is not later, so a message that a client resends after a failover is archived once, even if the
- * session's previous node commits it at the same time. The key of a client's row consists of the account, the channel and the session ID.
- * The key of a row for a stream from another server has no account.
+ * The replicated table that prevents duplicates in archives. It holds the sequence number of each sender session's last
+ * archived message, and the state machine rejects a change unless its number is later. A message that a client resends
+ * after a failover is therefore archived only once, even if the session's previous node commits it concurrently.
+ *
+ * <p>A client's row is keyed by account, channel ({@link #ACCOUNTS} or {@link #ROOMS}) and session ID. The row for a
+ * stream from another server is keyed by the stream alone.
  */
 public final class SenderSequences {
     public static final String TABLE = "archive-senders";
 
-    // A session's messages are committed in order within each channel, but not across them.
+    // The two channels: messages to accounts and messages to rooms. Each has its own row, because a session's messages
+    // are committed in order only within one channel.
     public static final char ACCOUNTS = 'a';
     public static final char ROOMS = 'r';
 
@@ -23,7 +26,10 @@ public final class SenderSequences {
 
     private SenderSequences() {}
 
-    /** Makes a change conditional on the message being new. The number 0 means that the sender cannot fail over. */
+    /**
+     * Adds a condition to {@code change}: it is applied only if {@code number} is later than that of the session's last
+     * archived message. The number 0 adds no condition; it is used for senders that cannot fail over and resend.
+     */
     public static void requireNew(Change.Builder change, Jid sender, String session, char channel, int number) {
         requireNew(change, sender.bare() + "/" + channel + session, number);
     }
@@ -41,9 +47,10 @@ public final class SenderSequences {
     }
 
     /**
-     * Returns whether a row can be deleted, because its session has ended or its stream has been quiet for long.
+     * Returns whether a row can be deleted, because its client session has ended or its server-to-server stream has
+     * long been idle.
      *
-     * @param oldIndex a log index so old that no server resends what it sent before it
+     * @param oldIndex a Raft log index so old that no remote server will resend a message that was committed before it
      */
     public static boolean isObsolete(Row row, Directory directory, long oldIndex) {
         String key = row.key();

@@ -1,5 +1,6 @@
 /**
- * What the message archives of accounts and rooms share (XEP-0313): queries, results, IDs and the stored form.
+ * The code that the message archives of accounts and of rooms have in common (XEP-0313): queries, results, message IDs
+ * and the storage format.
  */
 @NullMarked
 package org.trestle.xmpp.archive;

@@ -33,8 +33,8 @@ final class ComponentConnection extends Endpoint implements WriteListener {
     private int pings;
 
     /**
-     * Whether a stanza from another peer has been written to this connection. It is reset when the router has been
-     * notified that the connection is closing.
+     * Whether this connection has been sent a stanza from a client or another component. If so, the router must be
+     * notified when the connection closes; the flag is reset after that notification.
      */
     private boolean inUse;
 
@@ -104,8 +104,8 @@ final class ComponentConnection extends Endpoint implements WriteListener {
     }
 
     /**
-     * Advances the sequence number for a stanza that the stream has rejected, because the component counts that stanza
-     * too.
+     * Called for an inbound stanza that the stream handled itself, for example by rejecting it. The stanza counter
+     * still advances, to stay in step with the component's own count.
      */
     @Override
     public void answered(@Nullable Stanza reply) {
@@ -167,7 +167,10 @@ final class ComponentConnection extends Endpoint implements WriteListener {
         finish();
     }
 
-    /** Reroutes the unwritten stanzas once nothing more can be written to the socket. */
+    /**
+     * Finishes closing the connection. Once nothing more can be written to its socket, the stanzas that are still
+     * unwritten are rerouted.
+     */
     private void finish() {
         if (inUse && !finished && !isOpen()) {
             inUse = false;

@@ -17,15 +17,21 @@ import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.stream.StreamRedirector;
 
 /**
- * Redirects the components of a draining node, one connection at a time. The next connection is redirected when the
- * previous component has connected to another node. A component with two connections here keeps one of them until then.
- * Calls must not overlap.
+ * Redirects the components of a draining node to other nodes, one connection at a time. It waits for each component to
+ * connect elsewhere before it redirects the next connection, so a component with two connections to this node always
+ * keeps one. Calls must not overlap.
  */
 public final class ComponentDrainer {
     private static final Logger LOG = LoggerFactory.getLogger(ComponentDrainer.class);
-    /** How long to wait for a component to reconnect. One that knows no other node must not delay the rest. */
+    /**
+     * How long to wait for a redirected component to connect to another node. The limit keeps a component that knows no
+     * other node from blocking the drain.
+     */
     private static final Duration RECONNECT_TIMEOUT = Duration.ofSeconds(10);
-    /** The time allowed for stanzas that other nodes sent before they saw the connection leave the directory. */
+    /**
+     * The delay between removing a connection from the session directory and closing it. It lets stanzas arrive that
+     * other nodes routed to the connection before they saw the removal.
+     */
     private static final Duration IN_FLIGHT_GRACE = Duration.ofMillis(100);
 
     private final Cluster cluster;
@@ -48,7 +54,10 @@ public final class ComponentDrainer {
         return moving;
     }
 
-    /** Called a few times a second. */
+    /**
+     * Redirects the next connection once the previous component has reconnected elsewhere or timed out. Called a few
+     * times a second.
+     */
     public void step() {
         String last = moving;
         if (last != null) {
@@ -83,9 +92,9 @@ public final class ComponentDrainer {
     }
 
     /**
-     * Returns the next connection to redirect, or null. Components are taken in alphabetical order, except that one
-     * which has already been redirected is skipped until it has connected to another node. The component's oldest
-     * connection is chosen, so that its newest one keeps receiving stanzas.
+     * Returns the next connection to redirect, or null. It is the oldest connection of the first component in
+     * alphabetical order, so that the component's newest connection keeps receiving stanzas. A component that was
+     * already redirected is skipped until it has connected to another node.
      */
     private @Nullable ComponentConnection next() {
         TreeMap<String, ComponentConnection> oldest = new TreeMap<>();

@@ -15,10 +15,10 @@ import org.trestle.xmpp.xml.Element;
 /**
  * Numbers the stanzas that a component sends over one connection.
  *
- * <p>XEP-0114 cannot tell a component which stanzas a failed node had not read. A component can therefore name its
- * sequence and report its count in an IQ, which is answered once all earlier stanzas would survive a failure of this
- * node. Stanzas that it resends over another connection keep their numbers, so recipients can filter duplicates.
- * Confined to the connection's event loop.
+ * <p>XEP-0114 has no acknowledgements, so a component cannot tell which stanzas were lost when a node failed. As an
+ * extension, it can send an IQ with a name for its sequence and its count of sent stanzas. The IQ is answered once all
+ * earlier stanzas would survive a failure of this node. Stanzas that the component resends over another connection keep
+ * their numbers, so recipients can filter duplicates. Confined to the connection's event loop.
  */
 final class ComponentSequence {
     static final String NAMESPACE = "urn:trestle:sequence:0";
@@ -70,7 +70,8 @@ final class ComponentSequence {
             return;
         }
         name = connection.audience() + '/' + requestedName;
-        // Truncation is harmless, because sequence numbers are compared by subtraction.
+        // Truncating the count to an int is harmless, because sequence numbers may wrap around and are compared by
+        // subtraction.
         count = (int) Long.parseLong(requestedCount);
         if (requests == MAX_PENDING_REQUESTS) {
             refuse(
@@ -80,9 +81,9 @@ final class ComponentSequence {
             return;
         }
         requests++;
-        // Wait twice for the other nodes' acknowledgements. After the first wait, the stanzas have reached the event
-        // loops of their recipients. After the second, the replication records that those loops wrote for them are safe
-        // too.
+        // Answer only after two rounds of acknowledgements from the other nodes. After the first, the component's
+        // stanzas have reached their recipients' event loops. After the second, the session state that those loops
+        // changed for the stanzas has been replicated too.
         pendingCommits.whenSettled(() ->
                 replication.whenSafe(connection, () -> replication.whenSafe(connection, () -> answer(request))));
     }

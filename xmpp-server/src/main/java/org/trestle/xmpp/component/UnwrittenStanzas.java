@@ -15,9 +15,11 @@ import org.trestle.xmpp.stanza.Stanza;
 final class UnwrittenStanzas {
 
     /**
+     * A stanza that waits to be written.
+     *
      * @param number the stream's stanza count including this stanza
-     * @param stanza null for a skipped stanza
-     * @param source null for the server's own stanzas
+     * @param stanza null for a stanza that was deliberately dropped
+     * @param source null for a stanza that the server itself generated
      */
     private record Entry(
             int number, @Nullable Stanza stanza, @Nullable StanzaSource source) {}
@@ -40,8 +42,8 @@ final class UnwrittenStanzas {
     }
 
     /**
-     * Reports a deliberately dropped stanza to its source as written. The report waits for the earlier unwritten
-     * stanzas, so that sources are notified in order.
+     * Records that a stanza was deliberately dropped. Its source is told that it was written, but only after all
+     * earlier stanzas have been written, so that sources are notified in order.
      */
     void skip(StanzaSource source) {
         if (entries.isEmpty()) {
@@ -71,7 +73,10 @@ final class UnwrittenStanzas {
         }
     }
 
-    /** Empties the queue, and passes on every stanza except the server's own. */
+    /**
+     * Empties the queue and passes each stanza with its source to {@code to}. Stanzas that the server itself generated
+     * are discarded.
+     */
     void drain(BiConsumer<Stanza, StanzaSource> to) {
         for (Entry first = entries.poll(); first != null; first = entries.poll()) {
             release(first);

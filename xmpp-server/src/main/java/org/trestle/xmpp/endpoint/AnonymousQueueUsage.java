@@ -7,13 +7,14 @@ import java.util.Map;
 import org.trestle.xmpp.jid.Jid;
 
 /**
- * Tracks how much of one endpoint's queue each anonymous sender has filled, so that none of them can use the queue up. Only stanzas
- * that were added to a large queue are tracked. Confined to the event loop of the endpoint.
+ * Tracks how much of one endpoint's outbound queue each anonymous sender occupies, so that no such sender can fill it.
+ * Stanzas are tracked only if the queue was already large when they were added. Confined to the event loop of the
+ * endpoint.
  */
 final class AnonymousQueueUsage {
     /**
-     * One queued stanza of an anonymous sender. {@code position} is the value of {@link EndpointMemory#releasedTotal}
-     * at which the stanza has left the queue.
+     * One queued stanza of an anonymous sender. The stanza has left the queue once {@link EndpointMemory#releasedTotal}
+     * reaches {@code position}.
      */
     private record Entry(Jid sender, long cost, long position) {}
 

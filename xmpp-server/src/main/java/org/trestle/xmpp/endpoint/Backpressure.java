@@ -8,15 +8,15 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.policy.SessionLimits;
 
 /**
- * Pauses reading from one endpoint on behalf of slow recipients.
+ * Pauses reading from one sender's connection while its recipients are slow.
  *
- * <p>Reading is paused while at least one recipient requests it, but for no longer than {@link SessionLimits#maxPause},
- * because the endpoint may have many recipients of which only one is slow. This allowance is replenished at a tenth of
- * the rate at which it is spent, so any number of slow recipients can pause a sender for at most about a tenth of the
- * time. Confined to the event loop of the endpoint.
+ * <p>Reading is paused while at least one recipient requests it. The pause time is limited by an allowance of
+ * {@link SessionLimits#maxPause}, because one slow recipient must not block the sender's other traffic. The allowance
+ * refills at a tenth of the rate at which it is spent, so a sender is paused for at most about a tenth of the time.
+ * Confined to the event loop of the sender's endpoint.
  */
 final class Backpressure {
-    /** The allowance is replenished this many times more slowly than it is spent. */
+    /** The time for which a sender may be paused refills this many times more slowly than it is spent. */
     private static final int REPLENISH_DIVISOR = 10;
 
     private final Endpoint endpoint;
@@ -71,8 +71,8 @@ final class Backpressure {
 
     private void pause() {
         updateAllowance();
-        // Skip the pause if little allowance is left: a very short pause is not worth turning the socket's reads off
-        // and on again.
+        // Do not pause if the sender has almost used up its permitted pause time: a very short pause is not worth
+        // turning the socket's reads off and on again.
         if (allowanceNanos < maxPauseNanos / REPLENISH_DIVISOR) {
             context.meters().pauseSkipped();
             return;
@@ -84,7 +84,10 @@ final class Backpressure {
         endpoint.setReading(false);
     }
 
-    /** Ends the pause if the allowance is used up. The check makes it harmless for a cancelled timer to fire anyway. */
+    /**
+     * Resumes reading if the sender has used up its permitted pause time. It checks the time again, so a cancelled
+     * timer that fires anyway does no harm.
+     */
     private void onPauseTimeout() {
         if (paused) {
             updateAllowance();

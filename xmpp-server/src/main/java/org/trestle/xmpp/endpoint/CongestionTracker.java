@@ -12,9 +12,9 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.StreamError;
 
 /**
- * Tracks how far one endpoint is behind: the bytes in flight to its event loop, since when its peer has not been
- * reading, how much was written since then, and which senders are paused as a result. Confined to the event loop of the
- * endpoint, except for the methods marked as thread-safe.
+ * Tracks the congestion of one recipient endpoint: the bytes queued for its event loop, how long its peer has not been
+ * reading, the bytes sent to it in that time, and the senders that are paused as a result. Confined to the event loop
+ * of the endpoint, except for the methods marked as thread-safe.
  */
 public final class CongestionTracker {
     /** The limit of bytes in flight to the event loop. Stanzas beyond it are bounced. */
@@ -51,7 +51,10 @@ public final class CongestionTracker {
         return false;
     }
 
-    /** Returns whether a local sender should pause, because stanzas pile up while the routing budget is filling. Thread-safe. */
+    /**
+     * Returns whether local senders should pause. That is the case when stanzas are piling up for this endpoint and the
+     * node's memory for routed stanzas is running low. Thread-safe.
+     */
     public boolean isBacklogged() {
         return inFlightBytes.get() > MemoryLimits.SMALL_BACKLOG_BYTES
                 && !context.memory().routing().admits(0, Priority.UNAUTHENTICATED);
@@ -69,7 +72,9 @@ public final class CongestionTracker {
         context.memory().routing().release(size);
     }
 
-    /** Returns what keeps the stanzas that are in flight to the event loop in order. Thread-safe. */
+    /**
+     * Returns the object that preserves the order of the deliveries queued for this endpoint's event loop. Thread-safe.
+     */
     public QueuedDeliveries queued() {
         return queued;
     }
@@ -80,8 +85,8 @@ public final class CongestionTracker {
     }
 
     /**
-     * Returns whether a stanza may be written. While the peer is slow, the stanza counts toward
-     * {@link SessionLimits#maxExcessBytes}.
+     * Returns whether a stanza may be written. While the peer is not keeping up, each stanza counts toward
+     * {@link SessionLimits#maxExcessBytes}, and the result is false once that limit is exceeded.
      */
     boolean admits(Stanza stanza) {
         if (!slow) {

@@ -23,8 +23,9 @@ import org.trestle.xmpp.stream.XmppStream;
  * A client session or a component connection, as seen by the rest of the server: a recipient of stanzas, and a source
  * of stanzas that can be paused. It is confined to one event loop, except for the methods marked as thread-safe.
  *
- * <p>While its peer is not reading, each of its senders is paused once ({@link CongestionTracker}) and only briefly
- * ({@link Backpressure}). Stanzas that still arrive are written, up to {@link SessionLimits#maxExcessBytes}.
+ * <p>When the peer stops reading, the senders of its stanzas are paused ({@link CongestionTracker}), each only once and
+ * for a limited time ({@link Backpressure}). Stanzas that still arrive are written, up to
+ * {@link SessionLimits#maxExcessBytes}.
  */
 public abstract class Endpoint implements StanzaSource, StreamListener, ResumptionHooks {
 
@@ -36,7 +37,10 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
          * The endpoint has no room for the stanza, and the stanza is of a kind that cannot be bounced to its sender.
          */
         FULL,
-        /** The sender may not add to the queue at the moment. The stream continues, even if the sender cannot be notified. */
+        /**
+         * The stanza was not accepted, because the recipient's queue has no room for this sender now. The recipient's
+         * stream stays open, even if the stanza cannot be bounced.
+         */
         REFUSED,
         /** The stream has closed, and the stanza was not written. */
         CLOSED
@@ -50,7 +54,10 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
         CLOSED
     }
 
-    /** The prefix of a component's {@link #audience}. No session ID contains it. */
+    /**
+     * The prefix of the key under which presence sent to a component is tracked (see {@link #audience}). No session ID
+     * contains this character, so the keys cannot collide.
+     */
     public static final String COMPONENT_AUDIENCE = "@";
 
     private final String id;
@@ -85,7 +92,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
         this.stream = stream;
     }
 
-    // Identity. These methods are thread-safe.
+    // The methods below return the endpoint's identity, and are thread-safe.
 
     /** Returns the ID of the session or connection in the directory, which is unique in the cluster. */
     @Override
@@ -103,8 +110,8 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
     }
 
     /**
-     * Returns the audience: the key under which the presence delivered to this endpoint is tracked. This is the
-     * endpoint's ID, unless other endpoints can take its place, as the connections of one component can.
+     * Returns the key under which the presence delivered to this endpoint is tracked. By default it is the endpoint's
+     * ID. All connections of one component share a key, because they can replace each other.
      */
     public String audience() {
         return id;
@@ -149,7 +156,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
         }
     }
 
-    // Outbound stanzas.
+    // The methods below send stanzas to the peer.
 
     /** Returns the tracker through which other event loops reserve room for their stanzas. */
     public final CongestionTracker congestion() {
@@ -157,8 +164,8 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
     }
 
     /**
-     * Writes a stanza, and pauses {@code source} if the peer falls behind. The server's own stanzas, which have no source, are never
-     * omitted: the stream ends when there is no room for one.
+     * Writes a stanza, and pauses {@code source} if the peer falls behind. A stanza that the server itself generated
+     * has a null source and is never dropped: if there is no room for it, the stream is closed.
      */
     public final Delivery deliver(Stanza stanza, @Nullable StanzaSource source) {
         return deliver(stanza, source, false, source == null ? null : source.priority(), StanzaOrigin.none());
@@ -180,11 +187,11 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
     }
 
     /**
-     * Delivers a room stanza, which every node derives from the replicated log. The stanza is omitted if an anonymous
-     * occupant caused it and this endpoint belongs to an account whose outbound queue anonymous senders would otherwise
-     * fill.
+     * Delivers a room stanza, which each node builds from the Raft log for its own occupants. To keep anonymous users
+     * from filling an account's outbound queue, a stanza from an anonymous occupant is dropped when the queue has no
+     * room for that sender.
      *
-     * @param author the real address of the occupant who caused the stanza, or null if it must be delivered
+     * @param author the real JID of the occupant who caused the stanza, or null if the stanza must not be dropped
      */
     public final void deliverFromLog(Stanza stanza, LogPosition position, @Nullable Jid author) {
         if (author == null || !outbox.omits(stanza, author)) {
@@ -193,7 +200,10 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
         }
     }
 
-    /** Delivers an archived message, which every node derives from the replicated log. It may be refused. */
+    /**
+     * Delivers a message that was committed to the Raft log for archiving; each node delivers it to its own endpoints.
+     * The result is {@link Delivery#REFUSED} if the queue has no room for this sender.
+     */
     public final Delivery deliverFromLog(
             Message message, LogPosition position, @Nullable StanzaSource source, boolean copy, Priority sender) {
         onLogPosition(position);
@@ -201,8 +211,8 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
     }
 
     /**
-     * Records the log position of a stanza. It is called whether the stanza is then written, deferred or
-     * discarded.
+     * Called with the Raft log position of each stanza that is delivered from the log, whether the stanza is then
+     * written, deferred or discarded.
      */
     protected void onLogPosition(LogPosition position) {}
 
@@ -244,7 +254,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
         }
     }
 
-    // Memory accounting.
+    // The methods below account for the endpoint's memory.
 
     /** Returns the accounting of this endpoint's memory. */
     public final EndpointMemory memory() {
@@ -258,19 +268,28 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
     /** Returns the heap that the endpoint holds besides its queues, in bytes. Runs on the endpoint's event loop. */
     protected abstract long stateBytes();
 
-    /** Charges the current {@link #stateBytes}. Growth that needs no immediate charge is picked up by the next tick. */
+    /**
+     * Updates the memory accounting with the current {@link #stateBytes}. Callers may omit this for growth that is not
+     * urgent, because the periodic {@link #tick} also updates it.
+     */
     public final void stateChanged() {
         memory.setStateBytes(isClosed() ? 0 : stateBytes() + outbox.deferredBytes());
     }
 
-    /** Starts to charge the buffers of the current stream. Runs on the endpoint's event loop. */
+    /**
+     * Starts counting the current stream's buffers toward this endpoint's memory usage. Runs on the endpoint's event
+     * loop.
+     */
     final void watchStream() {
         stream.watchBuffers(memory.newStream());
     }
 
-    // Inbound stanzas, which subclasses handle.
+    // The methods below support subclasses in handling stanzas from the peer.
 
-    /** Returns what keeps the peer's archived and other stanzas in order, or null if nothing does. */
+    /**
+     * Returns the object that keeps the peer's stanzas in order when some are archived through the Raft log and others
+     * are routed directly. Returns null if the endpoint has none.
+     */
     public @Nullable SenderOrder order() {
         return null;
     }
@@ -333,7 +352,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
         return keepAlive.hasReceivedSince(moment);
     }
 
-    // Periodic checks.
+    // The methods below run the periodic checks of the peer.
 
     /** Disconnects a peer that is not reading or not responding. Called about once a second. */
     public final void tick() {
@@ -373,7 +392,10 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
         return true;
     }
 
-    /** Returns whether the endpoint has no stream and may wait days for its client. Thread-safe. */
+    /**
+     * Returns whether the endpoint is a disconnected session that may wait for days for its client to resume it.
+     * Thread-safe.
+     */
     protected boolean isSleeping() {
         return false;
     }
@@ -402,7 +424,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
         }
     }
 
-    // Closing.
+    // The methods below close the endpoint.
 
     /** Returns whether the endpoint is neither closed nor half-closed. Thread-safe. */
     public final boolean isOpen() {
