@@ -69,7 +69,8 @@ public final class DomainCertificateRenewer {
      * concurrently.
      */
     public void renew(NodeState state) {
-        replication.succeeded(); // The call above clears any earlier replication failure, because the loop below retries every renewal.
+        // Clear any earlier replication failure, because the loop below retries every renewal.
+        replication.succeeded();
         List<CertificateProblem> found = new ArrayList<>();
         for (HostedDomain domain : settings.domains()) {
             HostedDomain.Identity identity = domain.identity();

@@ -88,7 +88,8 @@ public final class EncryptedKeys {
                 return unlock(file.name(), object, password);
             }
         }
-        file.key(); // The call to key() above throws a more specific error if the file contains no key at all.
+        // This call throws a more specific error if the file contains no key at all.
+        file.key();
         throw new PkiException(file.name() + " is not locked");
     }
 

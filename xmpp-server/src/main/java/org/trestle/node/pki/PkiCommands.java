@@ -160,8 +160,9 @@ public final class PkiCommands implements Capability {
         PkiFile file = files.find(request.terminal(), request.argument(0));
         String name = EncryptedKeys.unlockedName(file, EncryptedKeys.KEY);
         if (name == null) {
+            // This call throws a more specific error if the file does not contain a key.
             EncryptedKeys.unlock(
-                    file, new char[0]); // The call to unlock() above throws a more specific error if the file does not contain a key.
+                    file, new char[0]);
             throw new ConsoleException(file.name() + " is not locked");
         }
         EncryptedKeys.Unlocked unlocked = EncryptedKeys.unlockWithoutPassword(file);

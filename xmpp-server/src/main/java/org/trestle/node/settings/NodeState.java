@@ -182,7 +182,8 @@ public record NodeState(
     public String text() {
         Map<String, Object> values = new LinkedHashMap<>();
         values.put("enabled", enabled);
-        values.put("clustering", false); // The "clustering" key is written only because version 0.1.0 requires it; that version ignores the value.
+        // The "clustering" key is written only because version 0.1.0 requires it; that version ignores the value.
+        values.put("clustering", false);
         values.put("listen", listen);
         if (certificate != null) {
             certificate.write(values);

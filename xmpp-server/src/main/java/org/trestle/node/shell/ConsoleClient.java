@@ -280,8 +280,10 @@ public final class ConsoleClient {
         ConsoleFrames.send(channel, ConsoleFrames.ANSWER, answer);
     }
 
+    // The null check of System.console() is needed: with -Djdk.console=java.base, which the launcher sets, it returns
+    // null without a terminal.
     @SuppressWarnings(
-            "SystemConsoleNull") // The null check of System.console() is needed: with -Djdk.console=java.base, which the launcher sets, it returns null without a terminal.
+            "SystemConsoleNull")
     static byte[] ask(String prompt) throws TerminalException {
         // The console reads its encoding once, when it is first created. The name of the property depends on the Java
         // version.

@@ -45,7 +45,8 @@ final class OperatorFileWriter {
         }
         Path temporary = target.resolveSibling(target.getFileName().toString().concat(UNFINISHED));
         try {
-            Files.deleteIfExists(temporary); // Any existing temporary file was deleted above, because an interrupted command may have left one behind.
+            // Delete any temporary file that an interrupted command has left behind.
+            Files.deleteIfExists(temporary);
             return new OperatorFileWriter(
                     name,
                     target,

@@ -51,7 +51,8 @@ public final class ResponsivenessProbe extends Thread {
         try (SocketChannel channel = SocketChannel.open(StandardProtocolFamily.UNIX)) {
             channel.connect(UnixDomainSocketAddress.of(socket));
             channel.shutdownOutput();
-            channel.read(ByteBuffer.allocate(1)); // The read above returns as soon as a responsive node closes the connection.
+            // This read returns as soon as a responsive node closes the connection.
+            channel.read(ByteBuffer.allocate(1));
         } catch (IOException failure) {
             return;
         }

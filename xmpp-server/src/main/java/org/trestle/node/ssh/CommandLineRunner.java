@@ -31,7 +31,9 @@ record CommandLineRunner(CommandDispatcher commands, PkiDirectory files) {
         }
         words.replaceAll(word -> word.equals("?") ? "--help" : word);
         if (!words.isEmpty() && words.get(0).equals("doctor")) {
-            words.add(0, "xmpp"); // The diagnosis that "trestle doctor" runs in a shell is the node's command "xmpp doctor", so translate to that.
+            // The diagnosis that "trestle doctor" runs in a shell is the node's command "xmpp doctor", so translate to
+            // that.
+            words.add(0, "xmpp");
         }
         try (CommandOutputFiles output = new CommandOutputFiles(files, terminal)) {
             return commands.run(

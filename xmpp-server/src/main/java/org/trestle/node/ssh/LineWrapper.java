@@ -30,7 +30,8 @@ final class LineWrapper {
         String rest = line;
         while (rest.length() > width) {
             int space = rest.lastIndexOf(' ', width);
-            if (space <= indent.length()) { // The word is longer than the line, so stop here and let the terminal wrap it.
+            // If a word is longer than the line, stop here and let the terminal wrap it.
+            if (space <= indent.length()) {
                 break;
             }
             to.append(rest.substring(0, space).stripTrailing()).append('\n');

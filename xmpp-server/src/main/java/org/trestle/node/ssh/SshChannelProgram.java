@@ -14,7 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /** The server side of one SSH channel: its streams and a dedicated thread, which may block. */
-@SuppressWarnings("NullAway.Init") // NullAway is suppressed because the SSH server sets the stream fields before it starts a command.
+// NullAway is suppressed because the SSH server sets the stream fields before it starts a command.
+@SuppressWarnings("NullAway.Init")
 abstract class SshChannelProgram implements Command {
     private static final Logger log = LoggerFactory.getLogger(SshChannelProgram.class);
 

@@ -119,7 +119,9 @@ public final class SshService implements Capability {
     private void update() {
         boolean wanted = callers.any();
         if (!wanted && !dependencies.cluster().serving()) {
-            return; // Do not close the port while this node is not serving: it may be joining a cluster and not have received the accounts yet.
+            // Do not close the port while this node is not serving: it may be joining a cluster and not have received
+            // the accounts yet.
+            return;
         }
         if (!wanted) {
             monitor.succeeded();

@@ -55,7 +55,8 @@ final class Upload implements SeekableByteChannel {
     @Override
     public int write(ByteBuffer source) throws IOException {
         boolean failedBefore = failed;
-        failed = true; // The "failed" flag was set above, so that any exception below leaves the upload marked as failed.
+        // Mark the upload as failed until this write succeeds, in case it throws.
+        failed = true;
         if (channel.position() + source.remaining() > MAX_FILE_BYTES) {
             throw new FileSystemException(name, null, "the maximum file size is 16 MiB");
         }

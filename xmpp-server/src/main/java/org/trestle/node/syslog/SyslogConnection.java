@@ -50,7 +50,8 @@ interface SyslogConnection extends Closeable {
                 .getSocketFactory()
                 .createSocket(plain, server.host(), server.port(), true);
         SSLParameters parameters = socket.getSSLParameters();
-        parameters.setEndpointIdentificationAlgorithm("HTTPS"); // These parameters make the handshake verify the server's host name.
+        // Make the handshake verify the server's host name.
+        parameters.setEndpointIdentificationAlgorithm("HTTPS");
         socket.setSSLParameters(parameters);
         socket.startHandshake();
         return socket;
@@ -65,7 +66,8 @@ interface SyslogConnection extends Closeable {
 
         Datagrams(InetSocketAddress target) throws IOException {
             socket = new DatagramSocket();
-            socket.connect(target); // The socket is connected because only a connected UDP socket reports ICMP errors.
+            // The socket is connected because only a connected UDP socket reports ICMP errors.
+            socket.connect(target);
         }
 
         /**

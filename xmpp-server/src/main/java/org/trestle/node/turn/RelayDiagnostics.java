@@ -56,8 +56,9 @@ final class RelayDiagnostics {
         for (KnownRelay other : alive.size() == 1 ? alive : alive.subList(1, alive.size())) {
             for (ProbeReport probed : turn.probe(first.name(), other.name(), List.of(Protocol.UDP))) {
                 if (probed.verdict().outcome() != Outcome.RELAYED) {
+                    // Report only the first failed probe, because each further probe would take just as long to fail.
                     return List.of(broken(
-                            probed, other)); // Report only the first failed probe, because each further probe would take just as long to fail.
+                            probed, other));
                 }
             }
         }

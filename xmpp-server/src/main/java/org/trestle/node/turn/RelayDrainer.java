@@ -49,7 +49,8 @@ public final class RelayDrainer implements AlternateServers {
         poll(fresh);
     }
 
-    @SuppressWarnings("ReferenceEquality") // Drains are compared by reference, so that a drain that was cancelled or replaced stops polling.
+    // Drains are compared by reference, so that a drain that was cancelled or replaced stops polling.
+    @SuppressWarnings("ReferenceEquality")
     private void poll(DrainRun drainRun) {
         if (round != drainRun) {
             return;

@@ -48,7 +48,9 @@ public final class S3BlobStore implements BlobStore {
                 .httpClient(new S3Transport(tls, body, bodyBytes))
                 .connectTimeout(CONNECT_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                 .readTimeout(IDLE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
-                .retryMaxAttempts(1) // Disable the S3 library's retries, because a streamed body cannot be sent twice. The callers retry instead.
+                // Disable the S3 library's retries, because a streamed body cannot be sent twice. The callers retry
+                // instead.
+                .retryMaxAttempts(1)
                 .retryCondition(response -> false)
                 .retryException(failure -> false)
                 .build();

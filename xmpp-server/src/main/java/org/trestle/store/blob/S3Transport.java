@@ -53,7 +53,8 @@ record S3Transport(@Nullable SSLSocketFactory tls, @Nullable InputStream body, l
             InputStream stream = status < 400 ? connection.getInputStream() : connection.getErrorStream();
             InputStream content = stream == null ? InputStream.nullInputStream() : stream;
             Map<String, List<String>> fields = new HashMap<>(connection.getHeaderFields());
-            fields.remove(null); // The null key, removed above, is where HttpURLConnection puts the status line.
+            // Remove the status line, which HttpURLConnection lists under a null key.
+            fields.remove(null);
             return new ResponseInputStream(content, status, fields, content);
         } catch (IOException | RuntimeException failure) {
             connection.disconnect();

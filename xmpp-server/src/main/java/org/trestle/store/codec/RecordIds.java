@@ -25,7 +25,8 @@ public final class RecordIds {
     private final long hashSeed;
 
     /** @param seed the cluster's secret random bytes, from which the AES key is taken; see {@code RecordHead.seed()} */
-    @SuppressWarnings("InsecureCryptoUsage") // ECB mode is safe here: each ID is a single block, and no two records encrypt the same plaintext.
+    // ECB mode is safe here: each ID is a single block, and no two records encrypt the same plaintext.
+    @SuppressWarnings("InsecureCryptoUsage")
     public RecordIds(byte[] seed) {
         SecretKeySpec key = new SecretKeySpec(seed, 0, BLOCK_BYTES, "AES");
         hashSeed = ByteBuffer.wrap(seed).getLong(BLOCK_BYTES);

@@ -61,7 +61,8 @@ final class PostgresDatabase implements AutoCloseable {
         source.setSocketTimeout((int) RESPONSE_TIMEOUT.toSeconds());
         source.setTcpKeepAlive(true);
         source.setReWriteBatchedInserts(true);
-        source.setLogServerErrorDetail(false); // Server error details are disabled above, because they can quote the content of a user's message.
+        // Disable server error details, because they can quote the content of a user's message.
+        source.setLogServerErrorDetail(false);
         return source;
     }
 

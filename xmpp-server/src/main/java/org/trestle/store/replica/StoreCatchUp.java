@@ -110,7 +110,9 @@ final class StoreCatchUp {
 
     private static boolean store(LocalCopy copy, SequenceGap gap, OperationBatch batch) {
         if (!gap.equals(copy.engine().firstGap())) {
-            return true; // Discard the batch: the gap has changed since the request, because the file was replaced or the Raft log supplied the operations.
+            // Discard the batch: the gap has changed since the request, because the file was replaced or the Raft log
+            // supplied the operations.
+            return true;
         }
         if (batch.forgottenThrough() > gap.since()) {
             LOG.warn("this node was absent for longer than deletions are remembered; it copies the whole store");

@@ -67,7 +67,8 @@ final class StoreMaintenance {
         expiryDue = true;
     }
 
-    @SuppressWarnings("NonAtomicVolatileUpdate") // The non-atomic update of a volatile field is safe, because runs never overlap.
+    // The non-atomic update of a volatile field is safe, because runs never overlap.
+    @SuppressWarnings("NonAtomicVolatileUpdate")
     private void run() {
         if (closed) {
             return;

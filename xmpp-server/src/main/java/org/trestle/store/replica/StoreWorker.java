@@ -282,7 +282,9 @@ final class StoreWorker {
             boolean hadFailed = copy.hasFailed();
             copy.follow(head);
             if (hadFailed && !copy.hasFailed()) {
-                requeue(ready); // The store has just recovered, so the tasks are requeued to run after the operations that piled up during the failure.
+                // The store has just recovered. Requeue the tasks, so that they run after the operations that piled up
+                // during the failure.
+                requeue(ready);
             } else {
                 batch.forEach(copy::apply);
                 copy.maintain();
@@ -347,7 +349,8 @@ final class StoreWorker {
             LOG.debug("a task of the store failed", cause);
             failure = unavailable("the store cannot be read: " + Failures.describe(cause));
         }
-        publishHealth(); // The health is published before the result completes, so that the caller sees the task's effect on it.
+        // Publish the health before the result completes, so that the caller sees the task's effect on it.
+        publishHealth();
         if (failure == null) {
             task.result.complete(value);
         } else {

@@ -182,7 +182,9 @@ final class ArchiveWriter {
         Counters archive = catalog.anyDetached();
         hasDetached = archive != null;
         if (archive != null) {
-            archive.records = Long.MAX_VALUE; // A deleted archive's record count is not maintained, so a short batch is the sign that the archive is empty.
+            // A deleted archive's record count is not maintained. Set it to the maximum so that it cannot reach zero
+            // early.
+            archive.records = Long.MAX_VALUE;
             if (removeOldest(archive, new RecordPosition(Long.MAX_VALUE, 0), Long.MAX_VALUE) < BATCH_RECORDS) {
                 catalog.delete(archive);
             }

@@ -168,7 +168,8 @@ final class OpenApiWriter {
         json.writeEndObject();
         List<Usage.Parameter> required =
                 parameters(command).stream().filter(Usage.Parameter::required).toList();
-        if (!required.isEmpty()) { // The "required" list is written only if it has entries, because OpenAPI 3.0 does not allow it to be empty.
+        // The "required" list is written only if it has entries, because OpenAPI 3.0 does not allow it to be empty.
+        if (!required.isEmpty()) {
             json.writeArrayFieldStart("required");
             for (Usage.Parameter parameter : required) {
                 json.writeString(parameter.field());

@@ -54,7 +54,8 @@ public final class CallLocator {
         ClusterStatus now = status.get();
         for (Peer node : now.peers()) {
             if (!node.up()) {
-                continue; // Skip a node that is down; its call bridges reconnect to another node and are asked there.
+                // Skip a node that is down; its call bridges reconnect to another node and are asked there.
+                continue;
             }
             nodes.add(
                     node.id().equals(now.self())

@@ -138,7 +138,9 @@ public final class JoinRoute implements JsonRoute {
             return joinSpace(request, number, space, lookup.guest() + "@" + domain.get());
         }
         if (objection != null) {
-            attempt.failed(); // Count the failure before the asynchronous lookup below, so that parallel guesses cannot exceed the rate limit.
+            // Count the failure before the asynchronous lookup below, so that parallel guesses cannot exceed the rate
+            // limit.
+            attempt.failed();
         }
         // If a space has refused the guest, the call bridges are still queried, as for an unknown call ID. Neither the
         // response nor its timing then reveals that the space exists.

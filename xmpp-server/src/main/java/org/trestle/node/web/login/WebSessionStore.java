@@ -52,8 +52,9 @@ final class WebSessionStore {
     private final BooleanSupplier serving;
     private final InstantSource clock;
     private final SecureRandom random = new SecureRandom();
+    // The sessions stored only on this node, in insertion order, which is also the order of expiry.
     private final Map<String, Session> localSessions =
-            new LinkedHashMap<>(); // localSessions keeps insertion order, which is also the order of expiry.
+            new LinkedHashMap<>();
 
     /**
      * A login session.

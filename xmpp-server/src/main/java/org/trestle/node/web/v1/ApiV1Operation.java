@@ -63,7 +63,8 @@ public enum ApiV1Operation {
     private final String subPath;
     private final String summary;
 
-    @SuppressWarnings("ImmutableEnumChecker") // The warning is suppressed because the constructor stores an unmodifiable copy of the list.
+    // The warning is suppressed because the constructor stores an unmodifiable copy of the list.
+    @SuppressWarnings("ImmutableEnumChecker")
     private final List<String> fields;
 
     ApiV1Operation(String method, String subPath, String summary) {

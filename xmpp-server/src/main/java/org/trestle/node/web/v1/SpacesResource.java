@@ -63,7 +63,8 @@ final class SpacesResource {
         Element.Builder element = summary(space);
         for (SpaceField field : SpaceField.values()) {
             String value = switch (field) {
-                case NAME, URI, SECONDARY_URI, CALL_ID -> null; // The name, URIs and call ID are skipped above, because summary() has already added them.
+                // The name, URIs and call ID are skipped, because summary() has already added them.
+                case NAME, URI, SECONDARY_URI, CALL_ID -> null;
                 case PASSCODE, SECRET -> request.maySeeSecrets() ? space.get(field) : null;
                 case NON_MEMBER_ACCESS -> Boolean.toString(space.admitsNonMembers());
                 case OWNER_JID, CDR_TAG, DEFAULT_LAYOUT -> space.get(field);
