@@ -7,8 +7,9 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.BufferListener;
 
 /**
- * Accounts for the memory that one endpoint holds: stanzas that it retains until its peer has them, its state, and the buffers of
- * its stream. Confined to the event loop of the endpoint, except for the methods that the {@link SessionShedder} reads.
+ * Accounts for the memory that one endpoint (a client session or a component connection) uses: the stanzas that it
+ * keeps until the peer has received them, its state, and the buffers of its stream. Confined to the endpoint's event
+ * loop, except for the getters that {@link SessionShedder} calls.
  */
 public final class EndpointMemory {
     /**
@@ -17,7 +18,10 @@ public final class EndpointMemory {
      */
     private static final long STEP_BYTES = 2048;
 
-    /** A payload of at least this size is charged once, however many recipients retain it. */
+    /**
+     * A stanza payload of at least this size is charged to the node's memory budget only once, even if it is queued for
+     * many recipients.
+     */
     private static final int SHARED_PAYLOAD_BYTES = 512;
 
     /** An endpoint counts as stalled after this many periodic checks with a large backlog or without progress. */
@@ -27,12 +31,16 @@ public final class EndpointMemory {
     private final SessionMemory nodeMemory;
     private StreamBuffers buffers;
 
-    // Running totals of the footprints of retained stanzas. Their difference is the backlog.
+    // The total memory size of all stanzas ever retained, and of all stanzas ever released. The difference between the
+    // two totals is the current backlog.
     private long retainedTotal;
     private long releasedTotal;
     private int retainedStanzas;
 
-    /** The part of the backlog that is not a shared payload. */
+    /**
+     * The bytes of the retained stanzas, excluding large payloads, which may be shared with other recipients and are
+     * charged separately.
+     */
     private long exclusiveBytes;
 
     private long stateBytes;
@@ -54,8 +62,8 @@ public final class EndpointMemory {
     }
 
     /**
-     * Returns the listener that accounts for the buffers of the endpoint's next stream. The previous stream stays
-     * charged until it has closed.
+     * Creates the listener that accounts for the buffers of the endpoint's next stream. The buffers of the previous
+     * stream still count against the node's memory budgets until that stream has closed.
      */
     BufferListener newStream() {
         buffers = new StreamBuffers(nodeMemory, endpoint.loop(), this::update);
@@ -63,7 +71,10 @@ public final class EndpointMemory {
         return buffers;
     }
 
-    /** Charges a stanza that the endpoint keeps. Every call must be matched by one call of {@link #release}. */
+    /**
+     * Adds a stanza that the endpoint keeps for its peer to the endpoint's memory usage. Every call must be matched by
+     * one call of {@link #release}.
+     */
     public void retain(Stanza stanza) {
         int footprint = stanza.footprint();
         int shared = sharedBytes(stanza);
@@ -93,7 +104,10 @@ public final class EndpointMemory {
         return length < SHARED_PAYLOAD_BYTES ? 0 : length;
     }
 
-    /** Sets the size of everything else that the endpoint keeps, such as its presence. */
+    /**
+     * Sets the size of the endpoint's state, such as its presence. Queued stanzas and stream buffers are counted
+     * separately.
+     */
     void setStateBytes(long bytes) {
         if (bytes != stateBytes) {
             stateBytes = bytes;
@@ -175,7 +189,10 @@ public final class EndpointMemory {
         return releasedTotal;
     }
 
-    /** Returns whether a replica of the endpoint would be too large for the standby under the current pressure. */
+    /**
+     * Returns whether this endpoint's queued stanzas and state are too large to replicate, given how much of the
+     * standby node's replica memory is already in use.
+     */
     public boolean isTooLargeToReplicate() {
         if (backlogBytes() + stateBytes <= MemoryLimits.SMALL_BACKLOG_BYTES
                 || endpoint.priority() == Priority.RESERVED) {
@@ -191,7 +208,10 @@ public final class EndpointMemory {
         return replicated;
     }
 
-    /** Returns whether the endpoint is detached, or has been behind for a while. Thread-safe. */
+    /**
+     * Returns whether the endpoint has no connection, or its peer has lagged behind its output in the last
+     * {@link #STALLED_TICKS} periodic checks. Thread-safe.
+     */
     boolean isStalled() {
         return ticksBehind >= STALLED_TICKS || !endpoint.isConnected();
     }

@@ -15,7 +15,10 @@ import java.util.function.ToIntFunction;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.stanza.Stanza;
 
-/** The endpoints of this node, by their ID in the directory. Thread-safe. */
+/**
+ * This node's endpoints (client sessions and component connections), indexed by the ID that they have in the cluster's
+ * session directory. Thread-safe.
+ */
 public final class Endpoints {
     private static final Replicas NO_REPLICAS = new Replicas() {
         @Override
@@ -28,7 +31,8 @@ public final class Endpoints {
     };
 
     private final Map<String, Endpoint> byId = new ConcurrentHashMap<>();
-    // Each set is confined to its event loop, so visiting all endpoints costs one task per loop.
+    // The endpoints of each event loop. Only that loop accesses its set, so visiting all endpoints takes one task per
+    // loop.
     private final Map<EventLoop, Set<Endpoint>> byLoop = new ConcurrentHashMap<>();
     private final Set<String> expected = ConcurrentHashMap.newKeySet(2);
     private final AtomicLong modificationCount = new AtomicLong();
@@ -86,14 +90,17 @@ public final class Endpoints {
     }
 
     /**
-     * Runs {@code task} on the endpoint's event loop, after all stanzas that the log has produced for it so far. Must
-     * be called on the thread that applies the log.
+     * Runs {@code task} on the endpoint's event loop, after the stanzas from earlier entries of the replicated log have
+     * been delivered to the endpoint. Must be called on the thread that applies the log.
      */
     public void inLogOrder(Endpoint endpoint, Runnable task) {
         logOrder.accept(endpoint.loop(), task);
     }
 
-    /** Registers the source of {@link #lastCommitted}. */
+    /**
+     * Sets the function that {@link #lastCommitted} uses to look up the sequence number of a session's last committed
+     * room message.
+     */
     public void trackCommits(ToIntFunction<String> source) {
         lastCommitted = source;
     }
@@ -111,14 +118,17 @@ public final class Endpoints {
         boolean hasReplica(String session);
 
         /**
-         * Adds a stanza from the replicated log to the session's replica. The session's own node also delivers it, as
-         * long as that node is alive.
+         * Adds a stanza from the replicated log to this node's replica of a session. The node that hosts the session
+         * delivers the same stanza to the client, unless that node has failed.
          *
-         * @param copy whether other sessions get the stanza too
+         * @param copy whether other sessions also receive the stanza
          */
         void appendFromLog(String session, Stanza stanza, long logIndex, int indexInEntry, boolean copy);
 
-        /** Adds a room stanza, which all occupants get. */
+        /**
+         * Adds a room stanza from the replicated log to the session's replica, and marks it as a stanza that other
+         * sessions also receive.
+         */
         default void appendFromLog(String session, Stanza stanza, long logIndex, int indexInEntry) {
             appendFromLog(session, stanza, logIndex, indexInEntry, true);
         }
@@ -132,13 +142,16 @@ public final class Endpoints {
         return replicas;
     }
 
-    /** Installs federation. Its event loop counts among the {@link #loops}, because it sends stanzas to other nodes. */
+    /**
+     * Sets the route to other XMPP servers (federation). The federation's event loop is added to {@link #loops},
+     * because it also sends stanzas to other cluster nodes.
+     */
     public void remoteDomains(RemoteDomains federation, EventLoop loop) {
         byLoop.computeIfAbsent(loop, first -> new HashSet<>());
         remoteDomains = federation;
     }
 
-    /** Returns the path to recipients on other servers. */
+    /** Returns the interface through which stanzas are sent to other XMPP servers. */
     public RemoteDomains remoteDomains() {
         return remoteDomains;
     }
@@ -169,7 +182,8 @@ public final class Endpoints {
     }
 
     /**
-     * Invalidates cached lookups, because an endpoint was added or removed, or a {@linkplain Replicas replica} was added.
+     * Increments {@link #modificationCount}, so that callers discard the endpoint lookups that they have cached. Called
+     * when an endpoint is added or removed, and when a {@linkplain Replicas replica} is added.
      */
     public void invalidateLookups() {
         modificationCount.incrementAndGet();
@@ -184,7 +198,7 @@ public final class Endpoints {
         return byId.get(id);
     }
 
-    /** Returns an endpoint with this {@link Endpoint#audience} that is not closing, or null if there is none. */
+    /** Returns an open endpoint whose {@link Endpoint#audience} equals the argument, or null if there is none. */
     public @Nullable Endpoint ofAudience(String audience) {
         for (Endpoint endpoint : byId.values()) {
             if (endpoint.isOpen() && endpoint.audience().equals(audience)) {

@@ -1,6 +1,9 @@
 package org.trestle.xmpp.endpoint;
 
-/** The state of this node's replication, as far as it concerns every kind of endpoint. */
+/**
+ * Gives client sessions and component connections access to the state of this node's session replication, such as
+ * whether the node has a standby.
+ */
 public interface NodeReplication {
     /** Returns whether this node currently has a standby. Thread-safe. */
     boolean hasStandby();
@@ -12,8 +15,9 @@ public interface NodeReplication {
     boolean mayHaveFailedOver();
 
     /**
-     * Returns whether clients may send stanzas again after a failover, so that stanzas need sequence numbers. This remains true while a node
-     * is temporarily without a standby, because the node keeps its own sessions when it is fenced. Thread-safe.
+     * Returns whether this node's sessions can fail over. If so, clients may resend stanzas after resuming, and stanzas
+     * need sequence numbers for duplicate detection. The result stays true while the node temporarily has no standby,
+     * because a fenced node keeps its own sessions for resumption. Thread-safe.
      */
     boolean supportsFailover();
 

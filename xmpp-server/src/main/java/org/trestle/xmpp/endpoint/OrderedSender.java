@@ -9,10 +9,11 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
- * Connects an endpoint to its {@link SenderOrder}. While {@link SenderOrder#current} is set, the endpoint must take its
- * sequence number from that stanza, and pass {@link Endpoint#deferAckUntil} on to it.
+ * Adapts an endpoint to {@link SenderOrder}, which delays received stanzas where necessary to keep them in order.
+ * {@link SenderOrder#current} returns a delayed stanza while it is being handled. During that time, the endpoint must
+ * report that stanza's sequence number, and must forward calls of {@link Endpoint#deferAckUntil} to that stanza.
  *
- * @param handler handles a stanza whose turn has come
+ * @param handler handles a stanza once it can no longer overtake an earlier one
  */
 public record OrderedSender(Endpoint endpoint, Consumer<Stanza> handler) implements SenderOrder.Sender {
     @Override

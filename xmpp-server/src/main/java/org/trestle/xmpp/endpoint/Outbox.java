@@ -10,11 +10,11 @@ import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
- * The outbound path of one endpoint: admission control, the queue of an inactive client, and the write. Confined to the
- * event loop of the endpoint.
+ * Sends stanzas to one endpoint. It checks the memory limits, defers unimportant stanzas while the client is inactive
+ * (XEP-0352), and writes all others to the stream. Confined to the event loop of the endpoint.
  */
 final class Outbox {
-    /** Unavailable presence from a room of up to this size is always delivered. */
+    /** An unavailable presence from a room is never omitted to save queue space if it has at most this size. */
     private static final int SMALL_DEPARTURE_BYTES = 4096;
 
     private final Endpoint endpoint;
@@ -82,7 +82,10 @@ final class Outbox {
         return Delivery.ACCEPTED;
     }
 
-    /** Returns whether a room's stanza is omitted because its anonymous author would otherwise use up the queue of an account. */
+    /**
+     * Returns whether to drop a room stanza instead of queuing it for this endpoint. Only stanzas from anonymous
+     * authors are dropped, so that they cannot fill the queue of a registered user.
+     */
     boolean omits(Stanza stanza, Jid author) {
         boolean omit = endpoint.priority() != Priority.ANONYMOUS
                 && !admission.isShort()
@@ -101,7 +104,10 @@ final class Outbox {
                 && stanza.footprint() <= SMALL_DEPARTURE_BYTES;
     }
 
-    /** Replaces the queue of an inactive client, and sends what the previous one holds. */
+    /**
+     * Replaces the queue that defers stanzas while the client is inactive (XEP-0352), and sends all stanzas from the
+     * previous queue.
+     */
     void queue(@Nullable CsiQueue other) {
         CsiQueue before = queue;
         queue = other;

@@ -7,8 +7,9 @@ import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The inbound stanzas of one peer whose changes are being committed to the log. They count as handled only after the
- * commit, so that the peer resends whatever a failing node has not committed. Confined to the endpoint's event loop.
+ * Tracks the stanzas received from one peer whose changes are still being committed to the replicated log. Such a
+ * stanza counts as handled only after the commit. If this node fails before the commit, the peer therefore resends the
+ * stanza. Confined to the endpoint's event loop.
  */
 public final class PendingCommits {
 
@@ -51,7 +52,10 @@ public final class PendingCommits {
         }
     }
 
-    /** Returns how many of the first {@code received} stanzas precede the oldest pending commit. */
+    /**
+     * Returns how many of the {@code received} stanzas count as handled. These are the stanzas before the oldest one
+     * whose commit is still pending.
+     */
     public int settled(int received) {
         Entry first = entries.peek();
         return first == null ? received : first.number - 1;

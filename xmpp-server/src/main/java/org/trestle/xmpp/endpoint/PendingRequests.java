@@ -6,9 +6,9 @@ import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
- * The stanzas of one endpoint that wait for the cluster to commit a change. The endpoint is not read while it has too many of them.
- * Unlike {@link Backpressure} this has no time limit, because only the endpoint's own requests cause the pause. Confined to the event
- * loop of the endpoint.
+ * Counts the stanzas from one endpoint that are waiting for the cluster to commit a change, and pauses reading from the
+ * endpoint while there are too many. Unlike a {@link Backpressure} pause, this pause has no time limit, because only
+ * the endpoint's own requests cause it. Confined to the event loop of the endpoint.
  */
 final class PendingRequests {
     private static final int MAX_REQUESTS = 64;
@@ -42,7 +42,10 @@ final class PendingRequests {
         }));
     }
 
-    /** Returns whether the endpoint must not be read. */
+    /**
+     * Returns whether reading from the endpoint must pause, because its pending requests are too many or use too much
+     * memory.
+     */
     boolean isFull() {
         return full;
     }

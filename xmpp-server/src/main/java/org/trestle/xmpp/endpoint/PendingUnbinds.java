@@ -8,16 +8,18 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Removes the directory entries of closed endpoints and retries until the cluster commits the removal, because a stale
- * entry would attract stanzas. Its size is bounded by the number of endpoints that closed while the cluster was
- * unavailable.
+ * Removes closed endpoints from the cluster's session directory. Each removal is retried until it is committed, because
+ * stanzas would still be routed to a stale entry. The retry list holds at most the endpoints that closed while the
+ * cluster was unavailable.
  */
 public final class PendingUnbinds {
     private final BooleanSupplier serving;
     private final Map<String, CompletableFuture<Boolean>> inFlight = new ConcurrentHashMap<>();
     private final Map<String, Supplier<? extends CompletionStage<Void>>> toRetry = new ConcurrentHashMap<>();
 
-    /** @param serving whether this node is serving; retries are suspended while it is not */
+    /**
+     * @param serving returns whether this node is currently in service; failed removals are retried only while it is
+     */
     public PendingUnbinds(BooleanSupplier serving) {
         this.serving = serving;
     }

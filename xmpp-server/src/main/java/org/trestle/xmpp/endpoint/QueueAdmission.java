@@ -11,28 +11,28 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
- * Decides whether another stanza may be queued for one endpoint. The decision depends on the node's memory budgets, the
- * limit of the endpoint's account, and how much of the queue an anonymous sender has already filled. A peer that keeps
- * up is served from the reserved part of the budgets, whatever its priority. Confined to the event loop of the
- * endpoint.
+ * Decides whether another stanza may be queued for one endpoint. The decision depends on the node's memory budgets, on
+ * the memory limit of the endpoint's account, and on how much of the queue an anonymous sender has already filled. An
+ * endpoint with only a small backlog may also use the reserved part of the budgets, whatever its priority. Confined to
+ * the event loop of the endpoint.
  */
 public final class QueueAdmission {
-    // The budget usage, in percent, at which a stanza that cannot be refused closes its recipient's stream.
-    // SessionShedder normally frees memory long before that; these ceilings stop a fan-out that happens within a single
-    // task of an event loop.
+    // Hard limits on the usage of a memory budget, in percent, by the recipient's priority. Above its limit, a
+    // recipient's stream is closed when a stanza arrives that cannot be bounced. SessionShedder normally frees memory
+    // much earlier, but it cannot interrupt a broadcast that runs within a single event loop task.
     private static final int ANONYMOUS_CEILING = 100;
     private static final int ACCOUNT_CEILING = 110;
     private static final int RESERVED_CEILING = 125;
 
     /**
-     * The ceilings of anonymous sessions and accounts are lower by this many percentage points once their peer has
-     * stopped reading.
+     * {@link #ANONYMOUS_CEILING} and {@link #ACCOUNT_CEILING} are lowered by this many percentage points for a
+     * recipient that has stopped reading.
      */
     private static final int SLOW_PEER_MARGIN = 10;
 
     /**
-     * A stanza of up to this size is admitted up to {@link #RESERVED_CEILING} if its recipient keeps up with its
-     * output, so that a burst of traffic to other peers does not affect that recipient.
+     * A stanza of at most this size is accepted for a recipient with a small backlog until the memory usage reaches
+     * {@link #RESERVED_CEILING}. A burst of traffic to other peers therefore does not affect that recipient.
      */
     private static final int SMALL_STANZA_BYTES = 8 * 1024;
 
@@ -79,7 +79,7 @@ public final class QueueAdmission {
         return !nodeMemory.heap().admits(0, Priority.ANONYMOUS);
     }
 
-    /** Returns whether there is room for a stanza that cannot be refused. */
+    /** Returns whether the node has enough memory to queue a stanza that is not {@linkplain #isRefusable refusable}. */
     boolean admitsMandatory(Stanza stanza) {
         if (isKeepingUp() || endpoint.priority() == Priority.RESERVED) {
             return isBelow(stanza.footprint(), RESERVED_CEILING);
@@ -100,7 +100,10 @@ public final class QueueAdmission {
         return below;
     }
 
-    /** Returns whether a stanza that can be refused is accepted from a sender of this priority. */
+    /**
+     * Returns whether there is room to queue a {@linkplain #isRefusable refusable} stanza from a sender with this
+     * priority.
+     */
     boolean admits(Stanza stanza, Priority sender) {
         int size = stanza.footprint();
         boolean anonymous = sender == Priority.ANONYMOUS;
@@ -124,8 +127,9 @@ public final class QueueAdmission {
     }
 
     /**
-     * Returns whether a room's stanza with an anonymous author is delivered to this account. The author cannot be notified of a refusal,
-     * so a stanza is omitted only when the queue is half full or the node is short of memory.
+     * Returns whether there is room to queue a room stanza from an anonymous author. A rejected stanza is dropped
+     * without an error to its author, so stanzas are rejected only when the queue is at least half full or the node is
+     * short of memory.
      */
     boolean admitsFromRoom(Stanza stanza) {
         boolean fits = isKeepingUp()
@@ -203,13 +207,13 @@ public final class QueueAdmission {
     }
 
     /**
-     * Stops counting the stanzas that have left the queue against their anonymous senders. Called before the usage of a
-     * sender is checked, and about once a second.
+     * Subtracts the stanzas that have left the queue from the queue usage of their anonymous senders. Called before a
+     * sender's usage is checked, and about once a second.
      */
     void expireShares() {
         AnonymousQueueUsage tracked = shares;
-        // The senders' usage is not reduced while the peer is slow, because a sender could otherwise keep the peer slow
-        // until it is disconnected.
+        // While the recipient reads slowly, delivered stanzas keep counting against their anonymous senders. Otherwise
+        // a sender could keep refilling the queue until the recipient is disconnected for being slow.
         if (tracked != null && !congestion.isSlow()) {
             tracked.expire(memory.backlogStanzas() == 0 ? Long.MAX_VALUE : memory.releasedTotal() - 1);
             if (tracked.total() == 0) {

@@ -10,7 +10,7 @@ import org.trestle.xmpp.stanza.StanzaError;
 
 /** The interface through which the router and the rooms reach other servers. The federation package implements it. Thread-safe. */
 public interface RemoteDomains {
-    /** Reaches no other server. */
+    /** The implementation that is used without federation. It sends nothing to other servers. */
     RemoteDomains NONE = new RemoteDomains() {
         @Override
         public StanzaError send(Stanza stanza, @Nullable StanzaSource source, StanzaOrigin origin) {
@@ -63,23 +63,32 @@ public interface RemoteDomains {
     StanzaError send(Stanza stanza, @Nullable StanzaSource source, StanzaOrigin origin);
 
     /**
-     * Queues a stanza that every node derives from the same log entry, so that exactly one node sends it. Must be called
-     * on the thread that applies the log.
+     * Queues a stanza from the replicated log for another server. Every node calls this method for the same log entry,
+     * but only one node sends the stanza. Must be called on the thread that applies the log.
      */
     void sendFromLog(Stanza stanza, long logIndex);
 
     /**
-     * Returns false if this node knows that the remote server is gone or not allowed. The link is kept up for a while after
-     * each call, so that a later call notices the loss of a server to which nothing is sent.
+     * Returns false if this node knows that the remote server is unreachable, or if federation with it is not allowed.
+     * Each call also keeps the server-to-server connection open for a while, so that an outage is detected even when no
+     * stanzas are sent.
      */
     boolean checkReachable(String local, String remote);
 
-    /** Returns whether one more remote user may join a room, given the numbers of remote occupants in all rooms. */
+    /**
+     * Returns whether the federation limits allow one more user of another server to join a room.
+     *
+     * @param ofDomain the number of occupants from that user's domain, in all rooms
+     * @param total the number of occupants from all remote domains, in all rooms
+     */
     boolean admitsOccupant(int ofDomain, int total);
 
     /** Handles a federation frame from another node. The frame must not be retained. */
     void receive(NodeId from, ByteBuf frame, boolean senderLost);
 
-    /** Handles a federation frame that the bus has returned to this node. The frame must not be retained. */
+    /**
+     * Handles a federation frame that this node sent to another node and that the cluster's message bus returned as
+     * undelivered. The frame must not be retained.
+     */
     void returned(ByteBuf frame);
 }

@@ -26,8 +26,8 @@ public interface ResumptionHooks {
     }
 
     /**
-     * Returns the ID of the sequence to which its {@linkplain #sequenceNumber sequence numbers} belong. Runs on the endpoint's
-     * event loop.
+     * Returns the ID that, together with a {@linkplain #sequenceNumber sequence number}, identifies an inbound stanza
+     * of this endpoint for duplicate detection. Runs on the endpoint's event loop.
      */
     default String sequenceId() {
         return id();
@@ -41,7 +41,10 @@ public interface ResumptionHooks {
         return true;
     }
 
-    /** Returns whether the stanza being handled may be one that another server resends after resuming its stream. */
+    /**
+     * Returns whether the stanza being handled may be a duplicate, because it comes from a remote server that has
+     * resumed its stream and is resending stanzas.
+     */
     default boolean mayBeResending() {
         return false;
     }
@@ -53,16 +56,18 @@ public interface ResumptionHooks {
     default void deferAckUntil(CompletionStage<?> written) {}
 
     /**
-     * Commits a change on behalf of the peer. Features use this instead of {@link Tables#commit}, also for retries, so that the change
-     * cannot overtake what the peer sends after a failover. Thread-safe.
+     * Commits a change that the peer has requested. Features must use this method instead of {@link Tables#commit},
+     * also for retries. It fails once the session has failed over to another node, so a late change cannot be applied
+     * after the peer's newer requests. Thread-safe.
      */
     default CompletionStage<Tables.Outcome> commit(Tables tables, Change change) {
         return tables.commit(change);
     }
 
     /**
-     * Returns whether the peer sends its unfinished stanzas again after it resumes. Such a stanza is neither completed nor answered with an
-     * error here. Thread-safe.
+     * Returns whether the peer will resume its session and resend its unacknowledged stanzas, because this node may
+     * have failed over. If so, this node must neither finish handling those stanzas nor answer them with an error.
+     * Thread-safe.
      */
     default boolean willResend() {
         return false;

@@ -12,12 +12,21 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.MemoryLimits;
 import org.trestle.xmpp.policy.SessionLimits;
 
-/** The node-wide budgets of sessions and routing. Each endpoint charges them through its {@link EndpointMemory}. Thread-safe. */
+/**
+ * This node's memory budgets for sessions and for stanza routing. Each endpoint reports its usage through its
+ * {@link EndpointMemory}. Thread-safe.
+ */
 public final class SessionMemory {
-    /** The share of the session budget that the large queues of one account may take. */
+    /**
+     * The percentage of the node's session memory that the outbound queues of one account may use. A small backlog per
+     * session is not counted.
+     */
     private static final int ACCOUNT_PERCENT = 25;
 
-    /** The share of the replica budget above which the large queues of anonymous sessions are not replicated. */
+    /**
+     * An anonymous session with a large outbound queue is replicated only while all large replicated queues together
+     * use at most this percentage of the memory for replicas.
+     */
     private static final int ANONYMOUS_REPLICA_PERCENT = 35;
 
     private final Budget heap;
@@ -28,10 +37,16 @@ public final class SessionMemory {
     private final SessionShedder outputShedder;
     private final long maxAccountBytes;
 
-    /** For each account, the bytes by which its queues on this node exceed a small backlog. */
+    /**
+     * The bytes queued for each account's sessions on this node. The first {@link MemoryLimits#SMALL_BACKLOG_BYTES} of
+     * each session are not counted.
+     */
     private final Map<Jid, Long> largeQueuesByAccount = new ConcurrentHashMap<>();
 
-    /** The bytes by which the queues of all replicated sessions of this node exceed a small backlog. */
+    /**
+     * The bytes held by all replicated sessions of this node. The first {@link MemoryLimits#SMALL_BACKLOG_BYTES} of
+     * each session are not counted.
+     */
     private final AtomicLong largeReplicatedQueues = new AtomicLong();
 
     public SessionMemory(SessionLimits limits, Endpoints endpoints, MeterRegistry registry) {
@@ -52,9 +67,9 @@ public final class SessionMemory {
     }
 
     /**
-     * Charges a stanza to the {@linkplain #routing routing budget}, and returns false if it does not fit. While the
-     * queue is short, the stanza is charged with a higher priority than its sender has. Anonymous senders may fill only
-     * half of any queue.
+     * Reserves memory in the {@linkplain #routing routing budget} for a stanza that is about to be queued, and returns
+     * false if the stanza does not fit. A stanza for a short queue gets a higher priority than its sender, so it may
+     * use more of the budget. Anonymous senders may fill only half of any queue.
      *
      * @param queued the bytes that the queue already holds
      * @param maxQueued the limit of that queue
@@ -68,7 +83,10 @@ public final class SessionMemory {
         return routing.tryAcquire(bytes, !isShort ? sender : anonymous ? Priority.ACCOUNT : Priority.RESERVED);
     }
 
-    /** Returns the budget for stanzas between their sender and the event loop of their recipient. */
+    /**
+     * Returns the memory budget for stanzas that are being routed and have not yet reached their recipient's event
+     * loop.
+     */
     public Budget routing() {
         return routing;
     }
@@ -86,7 +104,10 @@ public final class SessionMemory {
         return output;
     }
 
-    /** Charges or, with a negative amount, releases heap. Shedding starts in a later task of {@code loop} if it is needed. */
+    /**
+     * Adds {@code bytes}, which may be negative, to the heap usage of sessions. If the usage becomes too high, a later
+     * task on {@code loop} ends sessions to free memory.
+     */
     void chargeHeap(long bytes, EventLoop loop) {
         charge(heap, heapShedder, bytes, loop);
     }
@@ -128,7 +149,10 @@ public final class SessionMemory {
         return largeReplicatedQueues.get() + bytes <= share;
     }
 
-    /** Returns whether nothing is charged to an account or to replication; for tests. */
+    /**
+     * Returns whether the counters for large outbound queues, per account and for replicated sessions, are all zero.
+     * Used by tests.
+     */
     public boolean hasNoLargeQueues() {
         return largeQueuesByAccount.isEmpty() && largeReplicatedQueues.get() == 0;
     }

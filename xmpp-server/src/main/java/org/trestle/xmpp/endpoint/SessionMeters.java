@@ -70,12 +70,15 @@ public final class SessionMeters {
         senderPaused.increment();
     }
 
-    /** Counts a sender that was not paused because its pause allowance was used up. */
+    /**
+     * Counts a sender that was not paused for a congested recipient, because the sender had already been paused for the
+     * maximum time allowed.
+     */
     void pauseSkipped() {
         pauseSkipped.increment();
     }
 
-    /** Counts a sender that was resumed although a recipient is still slow. */
+    /** Counts a paused sender whose pause timed out while a recipient was still congested. */
     void pauseExpired() {
         pauseExpired.increment();
     }

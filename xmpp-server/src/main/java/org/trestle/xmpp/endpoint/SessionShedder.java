@@ -22,9 +22,10 @@ import org.trestle.xmpp.policy.MemoryLimits;
 import org.trestle.xmpp.stream.StreamError;
 
 /**
- * Frees memory when a budget is nearly exhausted, by ending (shedding) the least trusted and largest sessions. Within a
- * rank, the owner (an account, or the network address of anonymous sessions) that holds the most memory loses its
- * largest session first. Call bridges and Jitsi services are never shed. Thread-safe.
+ * Frees memory when a memory budget is nearly exhausted, by ending (shedding) sessions. Sessions are ended in the order
+ * of their {@link Rank}, roughly the least trusted first. Within a rank, the account that uses the most memory loses
+ * its largest session first; anonymous sessions are grouped by network address instead of by account. Call bridges and
+ * Jitsi services are never shed. Thread-safe.
  */
 final class SessionShedder {
     /**
@@ -34,8 +35,8 @@ final class SessionShedder {
     private static final int TOLERATED_ANONYMOUS_PERCENT = 10;
 
     /**
-     * A shedding pass is repeated within the same second only after the usage has grown by this percentage of the
-     * budget.
+     * After a pass that found no session to end, the next pass runs only when the memory usage has grown by this
+     * percentage of the budget, or at the next once-a-second check.
      */
     private static final int RESCAN_PERCENT = 2;
 
@@ -58,7 +59,10 @@ final class SessionShedder {
     private enum Rank {
         DETACHED_ANONYMOUS(55, 45),
         STALLED_ANONYMOUS(55, 45),
-        /** The client loses nothing: it finds its messages in the archives when it logs in again. */
+        /**
+         * Large sessions whose client is asleep. Ending one loses no messages, because the client reads them from its
+         * archives at its next login.
+         */
         LARGE_SLEEPING(70, 60),
         LARGE_ANONYMOUS(80, 70),
         SMALL_STALLED_ANONYMOUS(80, 70),
@@ -114,7 +118,10 @@ final class SessionShedder {
         }
     }
 
-    /** Closes a connection to free its output. A resumable session survives this. Runs on the endpoint's event loop. */
+    /**
+     * Closes an endpoint's connection to free its output buffers. A resumable session can still be resumed afterwards.
+     * Runs on the endpoint's event loop.
+     */
     static void closeConnection(Endpoint endpoint) {
         if (!endpoint.isOpen()) {
             endSession(endpoint);
@@ -150,8 +157,8 @@ final class SessionShedder {
     }
 
     /**
-     * Ends one batch of sessions. Another pass follows, because stanzas that are shared with other sessions free less
-     * memory than estimated.
+     * Ends one batch of sessions and then schedules another pass. The next pass measures the usage again, because a
+     * stanza that is also queued for other sessions is not freed when one of them ends.
      */
     private void pass() {
         long used = budget.used();
@@ -189,8 +196,8 @@ final class SessionShedder {
                 anonymous += endpoint.priority() == Priority.ANONYMOUS ? bytes : 0;
             }
         }
-        // A pass ends sessions of only one rank, the first that qualifies. The next pass then decides about the other
-        // ranks from the memory that was actually freed.
+        // End sessions of only one rank: the first whose memory threshold is exceeded. The next pass measures how much
+        // memory was actually freed before it considers further ranks.
         for (Map.Entry<Rank, Map<Object, Owner>> entry : ranks.entrySet()) {
             Rank rank = entry.getKey();
             long excess = used - SessionMemory.percent(budget, rank.target);
@@ -243,8 +250,8 @@ final class SessionShedder {
     }
 
     /**
-     * Returns the owner of a session. An anonymous user gets a new name with each login, so the IPv4 address or IPv6
-     * network identifies that owner.
+     * Returns the key by which a session's memory is grouped: its account or, for an anonymous session, its IPv4
+     * address or IPv6 network. An anonymous user gets a new JID at each login, so the JID would not identify that user.
      */
     private static Object owner(Endpoint endpoint) {
         InetAddress address = endpoint.priority() == Priority.ANONYMOUS

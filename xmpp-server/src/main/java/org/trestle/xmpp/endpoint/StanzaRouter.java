@@ -18,11 +18,14 @@ public interface StanzaRouter {
     void route(Stanza stanza, @Nullable StanzaSource source);
 
     /**
-     * Keeps a message until this node is serving again, and then routes it. Returns false if it cannot be kept.
-     * Thread-safe.
+     * Buffers a message while this node is out of service, and routes it when the node is back in service. Returns
+     * false if the message cannot be buffered. Thread-safe.
      */
     boolean routeWhenServing(Message message);
 
-    /** Returns the operations with which a sender keeps archived and other stanzas in order. */
+    /**
+     * Returns the operations that keep a sender's stanzas in order when archived messages are delivered through the
+     * replicated log and other stanzas directly.
+     */
     DeliveryPaths paths();
 }

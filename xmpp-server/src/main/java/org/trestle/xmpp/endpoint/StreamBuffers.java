@@ -10,8 +10,9 @@ import org.trestle.xmpp.stream.BufferListener;
  */
 final class StreamBuffers implements BufferListener {
     /**
-     * When the usage of a budget exceeds this percentage, the unsent output of an ended stream is discarded. The value
-     * is below the level to which {@code SessionShedder} reduces the usage.
+     * When the usage of a memory budget exceeds this percentage, a stream that has ended discards its unsent output.
+     * The value is below all targets of {@code SessionShedder}, so the output of a stream that it ends is discarded
+     * too.
      */
     private static final int DISCARD_PERCENT = 40;
 

@@ -37,7 +37,10 @@ public final class AccountTaskQueue {
         return turn;
     }
 
-    /** Turns an exception into a failed result, so that it does not block the later operations. */
+    /**
+     * Starts {@code work} and converts an exception that it throws into a failed stage, so that the account's later
+     * operations still run.
+     */
     private static <T> CompletionStage<T> started(Supplier<CompletionStage<T>> work) {
         try {
             return work.get();

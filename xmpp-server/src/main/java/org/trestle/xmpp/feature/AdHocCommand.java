@@ -15,7 +15,10 @@ public interface AdHocCommand {
     /** Returns the human-readable name. */
     String title();
 
-    /** Returns whether service discovery lists the command. An unlisted command only explains why it is unavailable. */
+    /**
+     * Returns whether service discovery lists the command. Unsupported commands are not listed; executing one only
+     * returns an explanation of why it is unavailable.
+     */
     default boolean listed() {
         return true;
     }

@@ -34,7 +34,7 @@ public final class DiscoRegistry {
         }
     }
 
-    /** Announces a namespace. */
+    /** Adds a namespace to the disco#info features of the server or of accounts, depending on {@code scope}. */
     public void feature(String namespace, Scope scope) {
         features(scope).add(namespace);
     }
@@ -48,7 +48,10 @@ public final class DiscoRegistry {
         return announced;
     }
 
-    /** Announces a namespace for the server while the condition holds, for example from a feature level on. */
+    /**
+     * Adds a namespace to the server's disco#info features for as long as {@code condition} is true, for example once
+     * all nodes support the feature.
+     */
     public void serverFeatureIf(String namespace, BooleanSupplier condition) {
         conditionalFeatures.put(namespace, condition);
     }
@@ -58,7 +61,10 @@ public final class DiscoRegistry {
         ofAccounts.add(ofAccount);
     }
 
-    /** Returns the current information of an account that has this identity. */
+    /**
+     * Builds the disco#info of the account {@code jid} from the given identity and from the identities and namespaces
+     * that features have registered for accounts.
+     */
     public DiscoInfo account(String jid, DiscoInfo.Identity identity) {
         List<DiscoInfo.Identity> all = new ArrayList<>(List.of(identity));
         Set<String> features = new TreeSet<>(features(Scope.ACCOUNT));
@@ -72,12 +78,15 @@ public final class DiscoRegistry {
         return new DiscoInfo(all, features, List.of());
     }
 
-    /** Installs the provider of the accounts' nodes. */
+    /** Sets the provider that answers service discovery requests about the PEP nodes of accounts. */
     public void accountNodes(AccountNodeProvider provider) {
         accountNodes = provider;
     }
 
-    /** Returns the provider of the accounts' nodes, or null if accounts have no nodes. */
+    /**
+     * Returns the provider that answers service discovery requests about the PEP nodes of accounts, or null if none is
+     * installed.
+     */
     public @Nullable AccountNodeProvider accountNodes() {
         return accountNodes;
     }
@@ -99,17 +108,19 @@ public final class DiscoRegistry {
         forms.add(form);
     }
 
-    /** Adds nodes to the server. */
+    /** Registers a provider of service discovery nodes (XEP-0030) of the server. */
     public void nodes(DiscoNodeProvider described) {
         nodes.add(described);
     }
 
-    /** Adds items to the server. The function is called with the queried domain for each request. */
+    /**
+     * Registers a source of the server's disco#items. The function is called with the queried domain for each request.
+     */
     public void items(Function<String, List<DiscoInfo.Item>> itemsOfDomain) {
         items.add(itemsOfDomain);
     }
 
-    /** Returns the current information of the server. It is complete once all features are installed. */
+    /** Returns the server's current disco#info. It is complete once all features are installed. */
     public DiscoInfo server() {
         List<DataForm> now = new ArrayList<>();
         for (Supplier<@Nullable DataForm> form : forms) {
@@ -127,7 +138,7 @@ public final class DiscoRegistry {
         return new DiscoInfo(identities, features, now);
     }
 
-    /** Returns the current information of one of the server's domains. */
+    /** Returns the current disco#info of one of the server's domains. */
     public DiscoInfo server(String domain) {
         DiscoInfo all = server();
         List<DiscoInfo.Identity> here = new ArrayList<>(all.identities());
@@ -135,12 +146,15 @@ public final class DiscoRegistry {
         return new DiscoInfo(here, all.features(), all.forms());
     }
 
-    /** Returns the current items of one of the server's domains. */
+    /** Returns the current disco#items of one of the server's domains. */
     public List<DiscoInfo.Item> serverItems(String domain) {
         return items.stream().flatMap(each -> each.apply(domain).stream()).toList();
     }
 
-    /** Returns the first non-null answer of a node provider, or null if none knows the node. */
+    /**
+     * Applies {@code query} to each provider of service discovery nodes, and returns the first non-null result, or null
+     * if there is none.
+     */
     public <T> @Nullable T ask(Function<DiscoNodeProvider, @Nullable T> query) {
         for (DiscoNodeProvider node : nodes) {
             T answer = query.apply(node);

@@ -38,13 +38,19 @@ public interface ExternalServices {
         Login of(Service service);
     }
 
-    /** Returns new credentials for each service: those of {@link #login}, unless the service has its own. */
+    /**
+     * Issues new credentials for each service. By default, all services share the credentials that {@link #login}
+     * returns.
+     */
     default Logins logins(String name) {
         Login all = login(name);
         return service -> all;
     }
 
-    /** Returns the services for clients that connect through an edge. They cannot reach the addresses of the inner network. */
+    /**
+     * Returns the services to announce to clients that connect through an edge proxy in the DMZ. These clients cannot
+     * reach addresses in the internal network.
+     */
     default ExternalServices outside() {
         return this;
     }

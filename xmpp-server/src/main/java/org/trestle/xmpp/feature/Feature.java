@@ -8,7 +8,10 @@ public interface Feature {
     /** Identifies the specification, for the list of supported protocols. */
     FeatureInfo info();
 
-    /** Returns all specifications that the feature implements. There are several if the code cannot separate them. */
+    /**
+     * Returns all specifications that the feature implements. Most features implement one; a feature lists several if
+     * they share one implementation.
+     */
     default List<FeatureInfo> implemented() {
         return List.of(info());
     }

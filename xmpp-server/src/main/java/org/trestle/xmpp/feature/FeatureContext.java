@@ -43,7 +43,10 @@ public interface FeatureContext {
     /** Returns all commands in registration order. The list is complete once all features are installed. */
     List<AdHocCommand> commands();
 
-    /** Provides rosters to other features, as the {@code query} element of {@code jabber:iq:roster}. */
+    /**
+     * Registers the function through which other features read an account's roster. It returns the {@code query}
+     * element of {@code jabber:iq:roster}.
+     */
     void rosters(Function<BareJid, Element> reader);
 
     /** Returns the roster of an account as an element, which is empty if the account has no roster. */
@@ -66,10 +69,16 @@ public interface FeatureContext {
         AFTER_LOGIN
     }
 
-    /** Marks accounts as belonging to services that other users depend on; see {@link StreamFeatures#isInfrastructure}. */
+    /**
+     * Registers a predicate that identifies the accounts of programs that calls depend on, such as the Jitsi focus; see
+     * {@link StreamFeatures#isInfrastructure}.
+     */
     void markEssential(Predicate<BareJid> accounts);
 
-    /** Forbids in-band registration at these domains, because an account there carries rights. */
+    /**
+     * Forbids in-band registration at the matching domains, because any account at such a domain has special
+     * privileges.
+     */
     void reserveDomains(Predicate<String> domains);
 
     /** Whether a feature has {@linkplain #reserveDomains reserved} this domain. Thread-safe. */
@@ -78,7 +87,7 @@ public interface FeatureContext {
     /** Limits the resumption timeout of these accounts; see {@link StreamFeatures#needsShortResumption}. */
     void useShortResumption(Predicate<BareJid> accounts);
 
-    /** Installs the way to wake the clients of resumable sessions. Only one feature may do so. */
+    /** Sets the handler that wakes the client of a resumable session. Only one feature may call this method. */
     void wakeup(SessionWakeup wakeup);
 
     /** Returns whether a {@linkplain #serve service} of this server handles the domain. Thread-safe. */
@@ -98,9 +107,10 @@ public interface FeatureContext {
     void untilClosed(Subscription subscription);
 
     /**
-     * Like {@link #untilClosed}, for a subscription that delivers stanzas from the log to sessions. It stays open while
-     * the whole node stops, because the node hands its sessions over to resuming clients until it has left the cluster,
-     * and a session's new node delivers only the entries that follow the move.
+     * Like {@link #untilClosed}, for a subscription that delivers stanzas from the replicated log to sessions. The
+     * subscription stays open during a node shutdown, because clients can move their sessions to other nodes until this
+     * node has left the cluster. A session's new node delivers only the log entries after the move, so this node must
+     * deliver all earlier ones.
      */
     void whileSessionsRemain(Subscription subscription);
 
@@ -154,10 +164,13 @@ public interface FeatureContext {
     /** Registers a handler for messages that no resource can receive. Handlers are tried in installation order. */
     void undeliverable(UndeliverableMessageHandler handler);
 
-    /** Returns the access to the archives and offline messages of accounts. */
+    /** Returns the object through which features access the message archives and the offline messages of accounts. */
     StoredMessages storedMessages();
 
-    /** Returns whether an account belongs to a {@linkplain #markEssential service}. Thread-safe. */
+    /**
+     * Returns whether the account belongs to a program that calls depend on, such as the Jitsi focus; see
+     * {@link #markEssential}. Thread-safe.
+     */
     boolean isInfrastructure(BareJid account);
 
     /** The name and version of this program. */

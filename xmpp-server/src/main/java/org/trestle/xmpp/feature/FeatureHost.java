@@ -98,8 +98,8 @@ public final class FeatureHost implements LocalServices, StreamFeatures, Feature
     }
 
     /**
-     * Handles a request to an account. To a sender that may not see its presence, an account responds as if it did not
-     * exist.
+     * Handles an IQ request that is addressed to an account's bare JID. A sender that is not subscribed to the
+     * account's presence gets the same response as if the account did not exist.
      */
     @Override
     public void account(Iq iq, BareJid account, @Nullable StanzaSource requester) {
@@ -271,7 +271,10 @@ public final class FeatureHost implements LocalServices, StreamFeatures, Feature
         logDeliveries.add(subscription);
     }
 
-    /** Closes the features' subscriptions; see {@link #whileSessionsRemain} for those that a stopping node keeps. */
+    /**
+     * Closes the subscriptions that the features have registered. If the whole node is stopping, those registered with
+     * {@link #whileSessionsRemain} stay open.
+     */
     public void close(boolean nodeStopping) {
         if (!nodeStopping) {
             logDeliveries.forEach(Subscription::close);

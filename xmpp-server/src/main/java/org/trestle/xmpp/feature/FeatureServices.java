@@ -19,9 +19,9 @@ import org.trestle.xmpp.policy.SessionLimits;
 /**
  * The parts of this node that features depend on.
  *
- * @param cluster its tables hold a feature's data. Data that belongs to an account goes into a table whose name starts
- *     with {@link Accounts#DATA_TABLE_PREFIX}, so that it is deleted atomically with the account. Its directory lists all
- *     sessions of an account, and unbinding one from any node closes its stream
+ * @param cluster provides the replicated tables and the session directory. A feature stores an account's data in a
+ *     table whose name starts with {@link Accounts#DATA_TABLE_PREFIX}, so that the data is deleted atomically with the
+ *     account. The directory lists the sessions on all nodes; removing a session from it closes that session's stream
  * @param store holds archives and keyed records, which are too large for the tables
  * @param services the external services that are announced to clients and components
  * @param accounts looks up accounts and reports their deletion
@@ -37,7 +37,10 @@ public record FeatureServices(
         ExternalServices services,
         Timers timers,
         MeterRegistry registry) {
-    /** Returns whether this is the address of a session on this node whose client has connected through an edge. */
+    /**
+     * Returns whether {@code address} is the full JID of a session on this node whose client is connected through an
+     * edge proxy in the DMZ.
+     */
     public boolean isOutside(Jid address) {
         Binding binding = address instanceof FullJid full
                 ? cluster.directory().binding(full.bareJid().toString(), full.resource())
@@ -46,7 +49,10 @@ public record FeatureServices(
         return endpoint != null && endpoint.stream().connectionPeer().edge() != null;
     }
 
-    /** Returns the priorities of addresses. The accounts of Jitsi Meet's services count as ordinary accounts here. */
+    /**
+     * Returns the lookup that maps a JID to its priority for memory limits. This lookup treats the accounts of Jitsi
+     * Meet's services as ordinary accounts.
+     */
     public PeerPriorities priorities() {
         return new PeerPriorities(
                 accounts, domains, new ComponentNames(callBridges, domains)::isComponent, account -> false);

@@ -29,10 +29,13 @@ public interface FileServices {
 
     /** The SOCKS5 proxy. */
     interface Bytestreams {
-        /** @param outside whether the client is connected through an edge */
+        /** @param outside whether the client is connected through an edge proxy in the DMZ */
         StreamHost address(boolean outside);
 
-        /** Joins the two connections that have presented this hash, on whichever nodes they are. */
+        /**
+         * Activates a bytestream: starts relaying between the two SOCKS5 connections that presented this hash, even if
+         * they are on different nodes.
+         */
         CompletionStage<Void> activate(String hash, BareJid account);
     }
 

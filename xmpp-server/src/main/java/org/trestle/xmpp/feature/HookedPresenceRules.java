@@ -12,8 +12,9 @@ import org.trestle.xmpp.session.PresenceRules;
 import org.trestle.xmpp.stanza.Presence;
 
 /**
- * Decorates the presence rules with the features' hooks. A subscription that a hook rejects is refused by the router
- * like any other stanza, and listeners are notified of available sessions.
+ * Wraps the presence rules to add two hooks. Subscription stanzas pass the features' routing filters first, and a
+ * rejected one goes to the router, which refuses it like any other filtered stanza. Listeners are notified when a
+ * session sends available presence.
  */
 record HookedPresenceRules(
         PresenceRules rules, RouteHooks hooks, StanzaRouter router, List<Consumer<ClientSession>> listeners)

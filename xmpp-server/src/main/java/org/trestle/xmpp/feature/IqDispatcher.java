@@ -53,8 +53,9 @@ final class IqDispatcher {
     }
 
     /**
-     * Pauses the sender until the request is answered, because its next stanzas may depend on this change to its
-     * account, such as a new block list entry (RFC 6120 10.1).
+     * Runs the handler of a request that changes the sender's account, and pauses reading from the sender until the
+     * request is answered. The sender's next stanzas may depend on the change, for example on a new block list entry
+     * (RFC 6120 10.1).
      */
     private void inOrder(IqHandler handler, Iq iq, Element child, StanzaSource requester) {
         CompletableFuture<Void> answered = new CompletableFuture<>();
@@ -68,8 +69,8 @@ final class IqDispatcher {
             if (requester instanceof Endpoint endpoint) {
                 endpoint.onLoop(() -> endpoint.pending(iq, answered));
             }
-            // The pause cannot come too late: a response from another thread ends it in a later task of this event
-            // loop.
+            // This does not race with resumeReading above. If another thread responds now, its resume runs as a later
+            // task on this event loop, and so after this pause.
             requester.pauseReading(answered);
         }
     }

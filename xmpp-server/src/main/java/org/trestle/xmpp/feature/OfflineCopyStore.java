@@ -26,8 +26,8 @@ public interface OfflineCopyStore {
     CompletionStage<?> add(BareJid account, Message message);
 
     /**
-     * Deletes the copies that match by their archive ID and the time at which they were stored. A session that sends
-     * its initial presence to this node afterwards does not get them.
+     * Deletes the account's offline copies that match {@code filter}, which receives each copy's archive ID and storage
+     * time. A session that later sends its initial presence to this node does not receive the deleted copies.
      */
     void discard(BareJid account, BiPredicate<String, Instant> filter);
 }

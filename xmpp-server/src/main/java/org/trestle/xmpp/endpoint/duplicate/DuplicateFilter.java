@@ -14,7 +14,10 @@ import org.trestle.xmpp.stanza.StanzaCodec;
 public final class DuplicateFilter {
     /** The number of senders that are tracked. The least recently used one is evicted. */
     private static final int MAX_SENDERS = 1_000;
-    /** How many sequence numbers below the highest one are tracked individually. */
+    /**
+     * The size of the sliding window: the filter records, for this many sequence numbers below a sender's highest one,
+     * whether each was received.
+     */
     private static final int WINDOW = Long.SIZE;
 
     /** The heap, in bytes, that the filter uses for one sender: its name, its window and its map entry. */
@@ -35,12 +38,15 @@ public final class DuplicateFilter {
 
     private final boolean olderIsNew;
 
-    /** Creates a filter that treats numbers below the window as duplicates. */
+    /** Creates a filter that treats a sequence number as a duplicate if it is too old for the sliding window. */
     public DuplicateFilter() {
         this(false);
     }
 
-    /** @param olderIsNew whether numbers below the window are treated as new rather than as duplicates */
+    /**
+     * @param olderIsNew whether a sequence number that is too old for the sliding window is treated as new rather than
+     *     as a duplicate
+     */
     public DuplicateFilter(boolean olderIsNew) {
         this.olderIsNew = olderIsNew;
     }

@@ -10,7 +10,10 @@ public interface StanzaOrigin {
         return LogPosition.NONE;
     }
 
-    /** Returns the ID of the sender's sequence, or an empty string if the stanza has no sequence number. */
+    /**
+     * Returns the ID of the sender's series of sequence numbers, or an empty string if the stanza has no sequence
+     * number.
+     */
     String sequenceId();
 
     /** Returns the sender's sequence number, or 0 if the stanza has none. */

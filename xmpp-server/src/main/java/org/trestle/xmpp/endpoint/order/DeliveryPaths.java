@@ -13,7 +13,10 @@ public interface DeliveryPaths {
     /** Returns whether the recipient would get this message from the log if it were routed now. */
     boolean usesLog(Message message, Jid from, Priority sender);
 
-    /** Completes when all reachable nodes have queued the deliveries of the entries that this node has applied. */
+    /**
+     * Completes when every reachable node has applied the log entries that this node has applied so far, and has queued
+     * their messages for the recipients.
+     */
     CompletionStage<?> awaitLogDeliveries();
 
     /** Runs {@code task} when the other nodes have received the stanzas that the calling event loop has sent. */

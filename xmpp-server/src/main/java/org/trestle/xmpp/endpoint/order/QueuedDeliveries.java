@@ -7,15 +7,18 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the deliveries to one recipient in the order in which they reached this node. They wait in two different queues
- * of the recipient's event loop: direct stanzas in its task queue, and archived messages in its queue for the log.
- * Thread-safe; the returned tasks must run on that loop.
+ * Keeps the deliveries to one recipient in the order in which they reached this node. The order could otherwise be
+ * lost, because the recipient's event loop has two queues: its task queue for directly routed stanzas, and a separate
+ * queue for archived messages from the replicated log. Thread-safe; the returned tasks must run on that loop.
  */
 public final class QueuedDeliveries {
     private final AtomicInteger blockers = new AtomicInteger();
     private final AtomicReference<@Nullable Direct> lastDirect = new AtomicReference<>();
 
-    /** A direct delivery, which runs once: in its own turn, or earlier if an archived message would overtake it. */
+    /**
+     * The delivery of a directly routed stanza. It runs exactly once: either from the event loop's task queue, or
+     * earlier, just before an archived message that arrived after it is delivered.
+     */
     private final class Direct implements Runnable {
         private @Nullable Runnable delivery;
         private volatile @Nullable Direct previous;
@@ -36,15 +39,19 @@ public final class QueuedDeliveries {
         }
     }
 
-    /** Returns whether a stanza that is already on the recipient's loop must be queued, to stay behind an earlier one. */
+    /**
+     * Returns whether earlier deliveries to the recipient are still queued. If so, a caller on the recipient's event
+     * loop must also queue its stanza instead of delivering it at once.
+     */
     public boolean mustQueue() {
         return blockers.get() > 0;
     }
 
     /**
-     * Returns the task for the loop's task queue that makes a direct delivery.
+     * Wraps the delivery of a directly routed stanza in a task, which the caller adds to the event loop's task queue.
      *
-     * @param onLoop whether the caller is on the recipient's loop, and queues the stanza because of {@link #mustQueue}
+     * @param onLoop whether the caller already runs on the recipient's event loop, and queues the stanza only because
+     *     {@link #mustQueue} returned true
      */
     public Runnable direct(Runnable delivery, boolean onLoop) {
         Direct task = new Direct(onLoop ? blocking(delivery) : delivery);
@@ -56,7 +63,10 @@ public final class QueuedDeliveries {
         return task;
     }
 
-    /** Returns the task for the loop's queue for the log that delivers an archived message. */
+    /**
+     * Wraps the delivery of an archived message in a task, which the caller adds to the event loop's queue for
+     * deliveries from the replicated log. The task first delivers any direct stanzas that arrived earlier.
+     */
     public Runnable fromLog(Runnable delivery) {
         Direct before = lastDirect.get();
         Runnable task = blocking(delivery);

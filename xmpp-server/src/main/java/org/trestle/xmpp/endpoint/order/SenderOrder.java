@@ -15,17 +15,18 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
- * Keeps the stanzas of one sender in order across the two {@link DeliveryPaths} (RFC 6120 10.1). A stanza waits while an
- * earlier one for the same recipient is in flight on the other path, and all later stanzas then wait behind it.
- * Consecutive stanzas on one path never wait for each other.
+ * Keeps the stanzas of one sender in order (RFC 6120 10.1), although archived messages are delivered through the
+ * replicated log and other stanzas directly; see {@link DeliveryPaths}. A stanza waits while an earlier one for the
+ * same recipient is in flight on the other path, and all later stanzas then wait behind it. Consecutive stanzas on one
+ * path never wait for each other.
  *
- * <p>Recipients are tracked as bits of a hash, so a stanza may occasionally wait without need. Confined to the sender's
- * event loop.
+ * <p>Recipients are tracked only by a hash, so a collision can make a stanza wait unnecessarily. Confined to the
+ * sender's event loop.
  */
 public final class SenderOrder {
     /**
-     * A stanza that was sent this long ago is assumed to have arrived, which saves the round trip that would confirm
-     * it. A node that is further behind is about to lose its lease.
+     * A stanza that was sent this long ago is assumed to have reached the recipient's node, so no round trip is made to
+     * confirm it. The assumption is safe because a node that lags by more than this is about to lose its lease.
      */
     private static final long ARRIVED_AFTER_NANOS = Duration.ofSeconds(3).toNanos();
 
@@ -38,10 +39,13 @@ public final class SenderOrder {
 
         boolean usesLog(Message message);
 
-        /** Returns whether this address is the sender's own account or server, which the sender's node serves. */
+        /**
+         * Returns whether {@code to} is the sender's own bare JID or domain. The sender's node answers requests to
+         * these addresses itself.
+         */
         boolean isServedLocally(Jid to);
 
-        /** Handles a stanza whose turn has come. */
+        /** Handles a received stanza. Called once the stanza can no longer overtake an earlier one. */
         void handle(Stanza stanza);
 
         /**
@@ -55,7 +59,10 @@ public final class SenderOrder {
         long nanos();
     }
 
-    /** A stanza that had to wait, with the results on which its acknowledgement depends. */
+    /**
+     * A received stanza that was delayed to preserve the order, and the commits that must finish before it is
+     * acknowledged.
+     */
     public static final class DeferredStanza {
         private final Stanza stanza;
         private final CompletableFuture<Void> handled = new CompletableFuture<>();
@@ -113,11 +120,13 @@ public final class SenderOrder {
     }
 
     /**
-     * Records that the message being handled is delivered from the log.
+     * Records that the message being handled will reach its recipient through the replicated log, so that later direct
+     * stanzas to that recipient wait for it.
      *
-     * @param committed completes on the sender's event loop when this node has applied the message, or has failed to
+     * @param committed completes on the sender's event loop when this node has applied the message's log entry, or when
+     *     the commit has failed
      */
-    @SuppressWarnings("ReferenceEquality") // The messages of one batch share their future.
+    @SuppressWarnings("ReferenceEquality") // Messages that are committed in one batch share the same future.
     public void sentThroughLog(Jid to, CompletableFuture<?> committed) {
         sentThroughLog = true;
         logRecipients |= bitOf(to);
@@ -127,7 +136,10 @@ public final class SenderOrder {
         }
     }
 
-    /** Runs {@code task} after all stanzas have been handled and their messages are in the log. */
+    /**
+     * Runs {@code task} once no stanza of this sender is waiting, and the commits of its archived messages have
+     * finished.
+     */
     public void whenIdle(Runnable task) {
         CompletableFuture<?> last = deferred == null ? lastCommit : deferred.element().handled;
         if (deferred == null && last.isDone()) {
@@ -202,7 +214,10 @@ public final class SenderOrder {
         turn.whenComplete((done, failed) -> sender.execute(this::resume));
     }
 
-    /** Handles the first deferred stanza, whose turn has come, and the following ones until one must wait again. */
+    /**
+     * Handles the deferred stanzas in order, and stops at the next one that could overtake an earlier stanza. The wait
+     * of the first deferred stanza has ended when this is called.
+     */
     private void resume() {
         Queue<DeferredStanza> queue = deferred;
         while (queue != null) {
