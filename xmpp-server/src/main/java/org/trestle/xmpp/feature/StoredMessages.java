@@ -10,8 +10,8 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * Where the features that store an account's messages, the archive and offline storage, meet each other and the features
- * that depend on them. It is modified while features are installed, and is thread-safe afterwards.
+ * Connects the message archive and offline storage with each other, and with the features that depend on stored
+ * messages. It is modified only while features are installed, and is thread-safe afterwards.
  */
 public final class StoredMessages {
     /** Observes the messages that are stored for accounts. */
@@ -59,7 +59,7 @@ public final class StoredMessages {
         offlineCopies = installed;
     }
 
-    /** Returns null if offline storage is not installed. */
+    /** Returns the store for offline copies of archived messages, or null if offline storage is not installed. */
     public @Nullable OfflineCopyStore offlineCopies() {
         return offlineCopies;
     }

@@ -20,8 +20,8 @@ import org.trestle.xmpp.stanza.StanzaErrorException;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * A service that answers IQ requests at a fixed subdomain of each local domain, such as {@code upload.example.com}. It
- * handles service discovery itself, and admits only registered local accounts to its other requests.
+ * A service that answers IQ requests at a fixed subdomain of each local domain, such as {@code upload.example.com}.
+ * Anyone may send it service discovery requests; all other requests are accepted only from registered local accounts.
  */
 public final class SubdomainService implements DomainService {
     private static final String ITEMS = "http://jabber.org/protocol/disco#items";
@@ -126,7 +126,7 @@ public final class SubdomainService implements DomainService {
         return accounts.exists(account) && !accounts.isTemporary(account);
     }
 
-    /** Returns the error for a failed stage of {@link FileServices}. */
+    /** Converts the failure of a {@link FileServices} operation into the stanza error for the client. */
     public static StanzaError errorOf(Throwable failure) {
         return Failures.cause(failure) instanceof StanzaErrorException refused
                 ? refused.error()

@@ -74,7 +74,10 @@ final class CommandSessions {
         return session != null && session.requester.equals(requester) && session.command == command ? session : null;
     }
 
-    /** Returns whether the ID looks like one that this node issued earlier. */
+    /**
+     * Returns whether the ID appears to belong to a command session that this node opened earlier and that has since
+     * ended.
+     */
     boolean wasIssued(String id) {
         int dash = id.indexOf('-');
         if (dash < 1 || dash > 18 || id.length() != dash + 1 + 2 * RANDOM_BYTES || open.containsKey(id)) {

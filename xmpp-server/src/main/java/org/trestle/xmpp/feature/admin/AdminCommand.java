@@ -10,8 +10,9 @@ import org.trestle.xmpp.jid.Jid;
 /**
  * One command of XEP-0133.
  *
- * @param name the part of its node after the number sign
- * @param listed whether discovery lists it; an unlisted command explains why it is unavailable
+ * @param name the part of the command's node name after the {@code #}, such as {@code add-user}
+ * @param listed whether service discovery lists the command; executing an unlisted command only explains why it is
+ *     unavailable
  */
 record AdminCommand(
         String name,

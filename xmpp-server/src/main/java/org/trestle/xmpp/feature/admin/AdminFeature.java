@@ -6,9 +6,9 @@ import org.trestle.xmpp.feature.FeatureInfo;
 import org.trestle.xmpp.feature.FeatureServices;
 
 /**
- * Implements XEP-0133 for administrators and for call bridges that have been granted it. The commands to restart or
- * shut down the service and to edit server-wide block lists only name an alternative, and the retracted command that
- * reads passwords is refused.
+ * Implements XEP-0133 for administrators, and for call bridges that have been granted administration rights. Restart,
+ * shutdown and server-wide block lists are not supported; these commands return an error that names an alternative. The
+ * command that reads passwords, which the XEP has retracted, is also refused.
  */
 public final class AdminFeature implements Feature {
 

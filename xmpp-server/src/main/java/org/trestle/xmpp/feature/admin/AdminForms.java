@@ -24,7 +24,7 @@ final class AdminForms {
 
     private AdminForms() {}
 
-    /** Requests a form, and continues when all required fields have been submitted. */
+    /** Asks the requester to fill in a form, and continues the command once all required fields have been submitted. */
     static CompletionStage<AdHocStep> form(
             String title, String instructions, List<Field> fields, AdHocStep.Continuation then) {
         DataForm form = DataForm.of(DataForm.Type.FORM, AdminCommand.ADMIN, title, instructions, fields);
@@ -42,7 +42,7 @@ final class AdminForms {
         });
     }
 
-    /** Requests a list of accounts, and applies {@code work} to each. */
+    /** Asks the requester for a list of accounts, and applies {@code work} to each of them. */
     static CompletionStage<AdHocStep> accounts(
             String title, String instructions, Function<String, CompletionStage<Void>> work) {
         Field field = Field.of(Field.Kind.JID_MULTI, "accountjids", "The addresses of the accounts")
@@ -71,7 +71,10 @@ final class AdminForms {
         return text != null && Jid.parse(text) instanceof BareJid jid ? jid.toString() : null;
     }
 
-    /** Converts failures other than internal errors into a refusal with a description. */
+    /**
+     * Converts the expected failures of a command step (a rejected account change, full storage or an unavailable
+     * cluster) into stanza errors with a description. Any other failure is passed on.
+     */
     static CompletionStage<AdHocStep> reported(CompletionStage<AdHocStep> step) {
         return step.exceptionallyCompose(failed -> {
             Throwable cause = Failures.cause(failed);

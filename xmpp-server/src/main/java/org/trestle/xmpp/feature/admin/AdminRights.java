@@ -20,8 +20,8 @@ record AdminRights(FeatureServices services) {
     }
 
     /**
-     * Returns whether the requester is an administrator or a call bridge with the grant. Addresses behind a call bridge
-     * do not qualify.
+     * Returns whether the requester is an administrator, or a call bridge that has been granted administration rights.
+     * Only the bridge's own JID qualifies, not other JIDs at its domain.
      */
     boolean manager(Jid requester) {
         return administrator(requester) || grantedCallBridge(requester);

@@ -14,8 +14,9 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /**
- * The command that edits the list of administrators (XEP-0133 4.29). Only administrators may execute it, so that a call
- * bridge cannot promote itself. The unsupported commands name an alternative.
+ * The XEP-0133 commands that concern the whole server. Only administrators may edit the list of administrators
+ * (XEP-0133 4.29), so that a call bridge cannot promote itself. Restart, shutdown and server-wide block lists are not
+ * supported; these commands return an error that names an alternative.
  */
 final class ServerCommands {
     private final FeatureServices services;

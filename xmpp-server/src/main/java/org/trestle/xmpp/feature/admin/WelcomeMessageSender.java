@@ -15,7 +15,8 @@ import org.trestle.xmpp.xml.Namespaces;
 
 /**
  * Sends the welcome message when an account's first session becomes available. A session counts as the first if no
- * earlier login is recorded, so two logins within the first seconds may both receive it.
+ * earlier login is recorded. Logins are recorded with a short delay, so two logins within a few seconds may both
+ * receive the message.
  */
 final class WelcomeMessageSender implements Directory.Listener {
     private final FeatureContext context;

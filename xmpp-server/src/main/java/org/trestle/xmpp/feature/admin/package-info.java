@@ -1,4 +1,7 @@
-/** Implements XEP-0133: account administration for administrators and for call bridges that have been granted it. */
+/**
+ * Implements XEP-0133: account administration for administrators, and for call bridges that have been granted
+ * administration rights.
+ */
 @NullMarked
 package org.trestle.xmpp.feature.admin;
 

@@ -6,8 +6,9 @@ import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureInfo;
 
 /**
- * Tells a client that binds with XEP-0386 where its archive ends, and discards the offline messages that it will read from
- * there. It is installed after carbons, so that every later message reaches the session directly.
+ * Prepares the session of a client that binds with XEP-0386: tells the client the newest message in its archive, and
+ * deletes the offline messages that are also in the archive. This feature must be installed after carbons, so that
+ * carbons are already enabled and the session receives every newer message directly.
  */
 public final class Bind2Feature implements Feature {
     @Override

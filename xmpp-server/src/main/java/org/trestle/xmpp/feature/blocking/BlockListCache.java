@@ -19,8 +19,9 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * This node's cache of all non-empty block lists. It is consulted for every stanza, so it is cheap: one counter check
- * if no account blocks anyone, and otherwise two lookups for accounts without a list.
+ * This node's cache of all non-empty block lists. It is consulted for every stanza, so the common cases are cheap: a
+ * single check if no account blocks anyone, and two map lookups if neither the sender nor the recipient has a block
+ * list.
  */
 final class BlockListCache implements RouteHooks.Filter {
     /** The replicated table of block lists, keyed by bare JID. */
@@ -101,9 +102,9 @@ final class BlockListCache implements RouteHooks.Filter {
     }
 
     /**
-     * Filters a stanza to a blocked JID. A stanza that the account sends itself is refused with an error. Presence that
-     * the server generates for the account is dropped silently, except for the unavailable presence that follows a new
-     * block.
+     * Decides how to refuse a stanza from an account to a JID that the account blocks. A stanza that the client sent
+     * gets an error. Presence that the server generates for the account is dropped silently. The exception is the
+     * unavailable presence that follows a new block, which is let through.
      */
     private static RouteHooks.@Nullable Refusal outbound(Stanza stanza, Jid to, @Nullable StanzaSource source) {
         if (stanza instanceof Presence presence) {

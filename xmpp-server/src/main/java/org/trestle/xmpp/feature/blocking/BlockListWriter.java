@@ -35,8 +35,8 @@ final class BlockListWriter {
     }
 
     /**
-     * Commits a change of the block list, and answers the request. Called on the sender's event loop. The sender is not
-     * read until the request is answered, which bounds the queue.
+     * Commits a change of the block list, and answers the request. Reading from the sender is paused until then, which
+     * limits the number of queued changes. Called on the sender's event loop.
      */
     void write(IqRequest request, UnaryOperator<BlockList> edit) {
         ClientSession sender = sender(request);

@@ -9,7 +9,10 @@ import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.Scope;
 import org.trestle.xmpp.stanza.Iq;
 
-/** Serves the requests of call bridges that host spaces, and issues admission tickets to clients. */
+/**
+ * Serves the requests of the call bridges that host spaces (permanent call addresses), and issues the signed tickets
+ * with which clients enter a call.
+ */
 public final class CallsFeature implements Feature {
     public static final String NAMESPACE = "urn:trestle:calls:0";
 

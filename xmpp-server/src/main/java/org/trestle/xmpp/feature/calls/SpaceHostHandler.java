@@ -35,16 +35,17 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * Handles the requests of call bridges that host spaces. The replicated rows are authoritative: each heartbeat is answered
- * with the calls that the bridge hosts, and also drives the cleanup of those calls. Thread-safe.
+ * Handles the requests of call bridges that host calls in spaces (permanent call addresses). The cluster's replicated
+ * state decides which bridge hosts which call, and the answer to each heartbeat lists the calls assigned to that
+ * bridge. A heartbeat also triggers the cleanup of those calls. Thread-safe.
  */
 final class SpaceHostHandler {
     /** A bridge that sends no heartbeat for this long loses its calls to another bridge. */
     static final Duration HEARTBEAT_TIMEOUT = Duration.ofSeconds(3);
 
     /**
-     * How long a call keeps its recorded participants when its bridge does not report it as running, such as after a
-     * restart of the bridge. This gives the participants time to rejoin.
+     * How long a call's participant list is kept when its bridge no longer reports the call as running, for example
+     * after the bridge has restarted. This gives the participants time to rejoin.
      */
     private static final Duration REJOIN_GRACE = Duration.ofSeconds(10);
 
@@ -59,7 +60,9 @@ final class SpaceHostHandler {
     private final SpaceStore spaces;
     private final LiveCallStore calls;
 
-    /** The pending expiry of each bridge whose heartbeats reach this node, by domain. */
+    /**
+     * The heartbeat timeout timer of each call bridge that sends its heartbeats to this node, by the bridge's domain.
+     */
     private final Map<String, Timers.Timer> expiries = new ConcurrentHashMap<>();
 
     SpaceHostHandler(FeatureServices services, SecureRandom random) {
@@ -88,8 +91,8 @@ final class SpaceHostHandler {
                 running.add(attribute(call, "id", WORD));
             }
             expireUnlessRenewed(host);
-            // This node may not have applied a call that another node has just started, so it catches up before it
-            // reports a call as gone.
+            // If the bridge reports a call that this node does not know, catch up with the replicated log first.
+            // Another node may have just started that call, and the answer must not tell the bridge that it has ended.
             CompletionStage<Void> current = hostedBy(domain).stream()
                                     .filter(call -> running.contains(call.id()))
                                     .count()
@@ -126,7 +129,10 @@ final class SpaceHostHandler {
         }
     }
 
-    /** Ends the calls that are idle or whose space is deleted, and finds a new host for the calls of lost bridges. */
+    /**
+     * Ends calls that are idle or whose space has been deleted, and moves the calls of unavailable bridges to another
+     * bridge.
+     */
     private CompletionStage<Void> maintain(String domain, Set<String> running) {
         Instant now = timers.now();
         List<CompletionStage<?>> changes = new ArrayList<>();
@@ -229,7 +235,10 @@ final class SpaceHostHandler {
                 missing ? Condition.ITEM_NOT_FOUND : Condition.RESOURCE_CONSTRAINT, Failures.describe(cause)));
     }
 
-    /** Runs a handler with the sender's domain, if the sender is a call bridge, and refuses a malformed request. */
+    /**
+     * Calls {@code handler} with the domain of the call bridge that sent the request. Refuses the request if the sender
+     * is not a call bridge, or if the handler finds it malformed.
+     */
     private void fromBridge(IqRequest request, Consumer<String> handler) {
         if (!(request.iq().from() instanceof DomainJid from) || !components.isComponent(from.domain())) {
             request.refuse(StanzaError.of(Condition.FORBIDDEN, "only a call bridge may send this request"));

@@ -21,8 +21,9 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * Handles {@code <admit/>}, with which a signed-in user joins a space, and any participant renews a ticket. Guests present
- * their credentials over HTTP, where the limits apply per address, so here they can only renew. Thread-safe.
+ * Handles {@code <admit/>} requests, which return a signed ticket for entering a call. A signed-in user can request a
+ * first ticket for a space, and any participant can renew a ticket. Guests can only renew here; they get their first
+ * ticket over HTTP, where attempts are rate limited per IP address. Thread-safe.
  */
 final class TicketRequestHandler implements IqHandler {
     private static final Logger log = LoggerFactory.getLogger(TicketRequestHandler.class);
@@ -66,7 +67,8 @@ final class TicketRequestHandler implements IqHandler {
             return;
         }
         if (ticket != null) {
-            // A renewal does not count against the rate limit, because a ticket's signature cannot be guessed.
+            // A renewal does not count as a failed attempt for the rate limit, because a ticket's signature cannot be
+            // guessed.
             attempt.cancelled();
             admission.renew(ticket, account).thenAccept(result -> answer(request, result));
             return;

@@ -14,8 +14,9 @@ import org.trestle.xmpp.feature.Scope;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * Implements XEP-0115 for the server. Its capabilities are a stream feature after authentication (6.3), and the node
- * with their hash can be queried (6.2). Clients' capabilities pass through unchanged in their presence.
+ * Implements XEP-0115 for the server. The server announces its capabilities as a stream feature after authentication
+ * (section 6.3), and answers disco#info queries for the node that contains their hash (section 6.2). The capabilities
+ * in clients' presence are passed on unchanged.
  */
 public final class CapsFeature implements Feature {
     static final String NAMESPACE = "http://jabber.org/protocol/caps";
@@ -24,7 +25,8 @@ public final class CapsFeature implements Feature {
     static final String NODE = "urn:trestle:xmpp-server";
 
     /**
-     * Caches the latest hash. The information rarely changes, mainly when the operator changes the contact addresses.
+     * The server's disco#info with its cached capabilities hash. The disco#info rarely changes, mainly when the
+     * operator changes the contact addresses.
      */
     private record Hashed(DiscoInfo description, String ver) {}
 

@@ -10,8 +10,8 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
 /**
- * Decides which messages are copied (XEP-0280 6.1): those of one-to-one conversations. Errors are never copied, because
- * the server does not know whether the original message was copied, and it may have been private.
+ * Decides which messages get carbon copies (XEP-0280 6.1): those of one-to-one conversations. Error messages are never
+ * copied, because the server cannot tell whether the message that caused the error was private.
  */
 final class CarbonRules {
     private static final String MUC_USER = "http://jabber.org/protocol/muc#user";
@@ -38,7 +38,10 @@ final class CarbonRules {
         };
     }
 
-    /** Returns whether the sender has opted out of copies, or the message is or claims to be a copy already. */
+    /**
+     * Returns whether the message must not be copied, because its sender has opted out of carbons or because it already
+     * contains a carbon wrapper.
+     */
     private static boolean isPrivate(Payload content) {
 
         return content.child("private", CarbonsFeature.NAMESPACE) != null

@@ -11,8 +11,9 @@ import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * Implements XEP-0352. An inactive client receives presence only together with an important stanza, and then only the
- * latest presence of each sender. Chat states are dropped. A resumed stream starts as active (XEP-0352 5.2).
+ * Implements XEP-0352. Presence for an inactive client is queued until an important stanza must be sent, and only the
+ * latest presence of each sender is kept. Chat states for an inactive client are dropped. A resumed stream starts as
+ * active (XEP-0352 5.2).
  */
 public final class CsiFeature implements Feature {
     static final String NAMESPACE = "urn:xmpp:csi:0";

@@ -23,7 +23,7 @@ final class InactiveClientQueue implements CsiQueue {
     /** The maximum number of senders with queued presence. */
     static final int MAX_SENDERS = 1_000;
 
-    /** The limit of the queued presence, without the fixed overhead of each stanza. */
+    /** The maximum total size of the queued presence stanzas, not counting the fixed memory overhead of each stanza. */
     static final int MAX_BYTES = 256 * 1024;
 
     private static final ElementFilter CHAT_STATE = new ElementFilter(
@@ -40,7 +40,11 @@ final class InactiveClientQueue implements CsiQueue {
     private final Map<Jid, Presence> waiting = new LinkedHashMap<>();
     private int bytes;
 
-    /** Creates an empty queue. {@code saved} counts the stanzas that are never sent. */
+    /**
+     * Creates an empty queue.
+     *
+     * @param saved counts the stanzas that the queue drops or replaces, so that they are never sent
+     */
     InactiveClientQueue(FullJid client, Counter saved) {
         this.client = client;
         this.saved = saved;
@@ -59,8 +63,9 @@ final class InactiveClientQueue implements CsiQueue {
     }
 
     /**
-     * Returns whether a stanza may be deferred. Only availability updates from others can wait. Errors and
-     * subscriptions need a reaction, and the client waits for its own presence.
+     * Returns whether a presence stanza may be deferred. Only available and unavailable presence from other JIDs may.
+     * Errors and subscription stanzas need a reaction from the client, and the client waits for the echo of its own
+     * presence.
      */
     private boolean isDeferrable(Presence presence) {
         boolean isAvailabilityUpdate =
@@ -73,7 +78,8 @@ final class InactiveClientQueue implements CsiQueue {
         if (from == null) {
             return false;
         }
-        // Remove the older entry first, so that the new one takes its position in arrival order.
+        // Remove the sender's older presence first, so that the new presence is added at the end of the queue and
+        // arrival order is preserved.
         Presence before = waiting.remove(from);
         if (before != null) {
             bytes -= before.footprint() - OVERHEAD_BYTES;

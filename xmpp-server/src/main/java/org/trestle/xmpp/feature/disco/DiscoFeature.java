@@ -22,8 +22,9 @@ import org.trestle.xmpp.xml.Element;
 
 /**
  * Implements XEP-0030 for the server, its nodes and its accounts, with the forms of XEP-0128. The items of the server
- * are its connected components. The items of an account are its available resources and its PEP nodes, which only those
- * who may see its presence can list. Others can only query the nodes that are open to them.
+ * are its connected components. The items of an account are its available resources and its PEP nodes. Only requesters
+ * that may see the account's presence can list these items; other requesters can only query the PEP nodes to which they
+ * have access.
  */
 public final class DiscoFeature implements Feature {
     static final String INFO = DiscoInfo.INFO;
@@ -157,7 +158,10 @@ public final class DiscoFeature implements Feature {
         return node == null || node.isEmpty() ? null : node;
     }
 
-    /** Passes a request for the account itself to the handler, and a request for one of its nodes to their provider. */
+    /**
+     * Wraps a handler for discovery requests to an account. A request without a {@code node} attribute goes to
+     * {@code handler}, and a request with one goes to the provider of PEP nodes.
+     */
     private static IqHandler orNode(FeatureContext context, IqHandler handler) {
         return request -> {
             String node = node(request);

@@ -23,8 +23,8 @@ public final class ExtDiscoFeature implements Feature {
     static final String NAMESPACE = "urn:xmpp:extdisco:2";
 
     /**
-     * The services and their push subscribers for one group of clients: either those that connect through an edge, or
-     * those that connect directly.
+     * The external services offered to one group of clients, and the pusher that notifies these clients of changes. One
+     * group connects through an edge proxy in the DMZ, and the other connects directly.
      */
     private record Side(ExternalServices services, ServiceUpdatePusher push) {
         static Side of(FeatureContext context, ExternalServices services) {
@@ -48,7 +48,8 @@ public final class ExtDiscoFeature implements Feature {
             if (allowed(context, request)) {
                 boolean isOutside = isOutside(context, request);
                 Side side = isOutside ? outside : inside;
-                // A resumed session may have switched between an edge and a direct connection.
+                // Unsubscribe the requester from the updates for the other kind of connection. A resumed session may
+                // have switched between an edge proxy and a direct connection.
                 (isOutside ? inside : outside).push().forget(request.iq());
                 list(side.services(), side.push(), request);
             }
@@ -131,8 +132,8 @@ public final class ExtDiscoFeature implements Feature {
     }
 
     /**
-     * Returns the name for which the credentials are issued. {@link #allowed} has verified that the request has a
-     * sender.
+     * Returns the requester's bare JID, which is the name for which credentials are issued. {@link #allowed} has
+     * already verified that the request has a sender.
      */
     private static String name(IqRequest request) {
         @Nullable Jid from = request.iq().from();

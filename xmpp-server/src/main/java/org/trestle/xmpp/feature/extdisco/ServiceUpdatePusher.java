@@ -24,14 +24,15 @@ import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * Pushes changes of the services to requesters that are still connected to this node. Changes that occur close together
- * are combined, and recipients are served in batches so that no event loop is delayed.
+ * Pushes changes of the external services (XEP-0215) to the clients and components on this node that have requested the
+ * list. Changes that occur close together are combined, and the pushes are sent in batches so that no event loop is
+ * delayed.
  */
 final class ServiceUpdatePusher {
     /** Changes within this time are combined into one push. */
     static final Duration COALESCE_DELAY = Duration.ofMillis(200);
 
-    /** The number of recipients per batch, and the delay between batches. */
+    /** The number of subscribers that are sent a push in one batch. */
     static final int BATCH_SIZE = 200;
 
     private static final Duration BATCH_DELAY = Duration.ofMillis(20);
@@ -54,8 +55,9 @@ final class ServiceUpdatePusher {
     private final AtomicBoolean pending = new AtomicBoolean();
 
     /**
-     * Set from the moment a round of pushes is scheduled until its last batch is sent. Each round holds a list of all
-     * subscribers, so rounds must not overlap, however often an edge's relay appears and disappears.
+     * True from when a round of pushes is scheduled until its last batch is sent. It prevents overlapping rounds, even
+     * if the services change very often. Each round keeps its own list of all subscribers, so overlapping rounds would
+     * multiply the memory use.
      */
     private final AtomicBoolean active = new AtomicBoolean();
 
@@ -115,8 +117,8 @@ final class ServiceUpdatePusher {
     }
 
     /**
-     * Runs one step of a round of pushes. The step returns whether it has scheduled a further step. The round ends if
-     * it has not, or if it throws.
+     * Runs one step of a round of pushes. {@code step} returns true if it has scheduled another step. If it returns
+     * false or throws, the round ends, and a new round is scheduled if the services have changed again.
      */
     private void runStep(BooleanSupplier step) {
         boolean continues = false;

@@ -8,8 +8,8 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /**
- * The rules of brewery rooms, in which video bridges and other service accounts report their status every few seconds.
- * Only the focus receives these reports.
+ * The rules of brewery rooms, the Jitsi rooms in which video bridges and other service accounts report their status
+ * every few seconds. Only the focus (Jicofo) receives these reports.
  */
 record BreweryRules(JitsiInstallation installation) implements RoomRules {
 

@@ -20,9 +20,9 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
 /**
- * Proxies {@code focus.D}, the address at which clients reach Jicofo without knowing its full JID. Jicofo sees the
- * client in the resource of the sender, {@code focus.D/user@D/resource}, and replies to that address. The client
- * receives the reply from {@code focus.D}.
+ * Proxies the alias {@code focus.<domain>}, at which clients reach Jicofo without knowing its full JID. A client's
+ * stanza is forwarded to Jicofo with the sender {@code focus.<domain>/<client's full JID>}, and Jicofo replies to that
+ * address. The reply is forwarded to the client with the sender {@code focus.<domain>}.
  */
 final class FocusAlias implements DomainService {
     private static final String LABEL = "focus.";
@@ -67,7 +67,10 @@ final class FocusAlias implements DomainService {
         }
     }
 
-    /** Returns Jicofo's newest session, because a dead session may still be bound. */
+    /**
+     * Returns the full JID of Jicofo's newest session, or null if it has none. Older sessions may be dead but still
+     * bound.
+     */
     private @Nullable Jid session(JitsiInstallation installation) {
         List<Binding> all = directory.bindings(installation.focus().toString());
         Binding newest = null;

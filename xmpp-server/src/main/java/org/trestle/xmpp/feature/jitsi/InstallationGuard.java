@@ -13,8 +13,9 @@ import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
- * Blocks unauthorized senders from all addresses of a Jitsi Meet installation that requires tokens: its rooms, its
- * services, its focus and its service accounts. The room rules apply the same check to joins.
+ * Refuses stanzas from unauthorized senders to a Jitsi Meet installation that requires tokens. It covers all addresses
+ * of the installation: its rooms, its services, its focus and its service accounts. Room joins are checked separately,
+ * by the room rules.
  */
 record InstallationGuard(JitsiInstallations installations, List<JitsiService> services, Rooms rooms, TokenAccess access)
         implements RouteHooks.Filter {
@@ -28,8 +29,8 @@ record InstallationGuard(JitsiInstallations installations, List<JitsiService> se
             return null;
         }
         JitsiInstallation installation = installationOf(to);
-        // If the from address is not the session's own, a room or the focus alias is forwarding the stanza, which has
-        // then already been checked.
+        // Skip a stanza whose sender is not the session's own address. A room or the focus alias is forwarding such a
+        // stanza, and it was already checked when the client sent it.
         if (installation == null
                 || !from.bare().equals(session.address().bare())
                 || (stanza instanceof Presence && !installation.isServiceAccount(to))) {
@@ -45,7 +46,8 @@ record InstallationGuard(JitsiInstallations installations, List<JitsiService> se
     private @Nullable JitsiInstallation installationOf(Jid to) {
         String domain = to.domain();
         for (JitsiInstallation installation : installations.all()) {
-            // This cheap check rules out most stanzas, because every address of an installation is below its domain.
+            // Compare the domain suffix first. Every address of an installation is in a subdomain of the installation's
+            // domain, so this cheap test rules out most stanzas.
             if (domain.length() > installation.domain().length()
                     && domain.endsWith(installation.domain())
                     && owns(installation, to)) {
@@ -65,9 +67,9 @@ record InstallationGuard(JitsiInstallations installations, List<JitsiService> se
     }
 
     /**
-     * Returns whether the session is an occupant of the addressed room or, if {@code to} is not a room, of any room of
-     * the installation. This lets a call continue that was in progress when the operator enabled tokens, without giving
-     * its participants access to other rooms.
+     * Returns whether the session is already in a call of the installation. If {@code to} is a room, the session must
+     * be an occupant of that room; otherwise any room of the installation suffices. Participants who joined before the
+     * operator enabled tokens can thus continue their call, but cannot reach other rooms.
      */
     private boolean isInCall(JitsiInstallation installation, ClientSession session, Jid to) {
         if (to.bare() instanceof BareJid room && !installation.isServiceAccount(to)) {

@@ -16,7 +16,10 @@ public final class Jitsi {
     /** The nickname of the focus. No other user may have it. */
     public static final String FOCUS_NICK = "focus";
 
-    /** Clients match exactly this text, and then ask the focus for the room again. */
+    /**
+     * The error for a client that may not create a room. Jitsi clients match its exact text, and then repeat their
+     * conference request to the focus.
+     */
     public static final StanzaError CREATION_RESTRICTED =
             StanzaError.of(StanzaError.Condition.NOT_ALLOWED, "Room creation is restricted");
 

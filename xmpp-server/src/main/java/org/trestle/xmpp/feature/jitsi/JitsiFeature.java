@@ -43,7 +43,10 @@ public final class JitsiFeature implements Feature {
         return new FeatureInfo("Jitsi Meet", "Rooms and services for its clients, focus and bridges", "2026-08");
     }
 
-    /** Lists no specification, because there is none; the behavior follows what Jitsi's programs send. */
+    /**
+     * Returns an empty list, because Jitsi Meet's protocol has no specification. The implementation follows the
+     * behavior of Jitsi's own programs.
+     */
     @Override
     public List<FeatureInfo> implemented() {
         return List.of();
@@ -144,7 +147,10 @@ public final class JitsiFeature implements Feature {
         return all;
     }
 
-    /** Returns the rules of the rooms at the address of a service. Their affiliations come from the meeting, not from tokens. */
+    /**
+     * Returns the rules for the rooms on a Jitsi service's domain, such as lobbies and breakout rooms. A user's
+     * affiliation in these rooms comes from the main meeting room, not from the user's token.
+     */
     private List<RoomRules> serviceRoomRules(
             JitsiService service, RoomRules own, RoomRules tokens, JitsiServiceDispatcher dispatcher) {
         RoomRules common = new RoomRules() {

@@ -16,7 +16,7 @@ public sealed interface AdmissionResult {
     /** @param detail the exact cause, for the log only */
     record Denied(Reason reason, String detail) implements AdmissionResult {}
 
-    /** The reasons for a denial. All but the first are disclosed only to someone who has valid credentials. */
+    /** The reasons for a denial. A requester without valid credentials is only ever told {@link #CREDENTIALS}. */
     enum Reason {
         /** The space does not exist, or the passcode, link or ticket is wrong. */
         CREDENTIALS,

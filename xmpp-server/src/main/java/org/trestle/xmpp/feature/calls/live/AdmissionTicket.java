@@ -11,14 +11,15 @@ import org.trestle.auth.keys.Hmac;
 import org.trestle.cluster.api.ByteFormat;
 
 /**
- * Proof that an account was admitted to a call. It is signed with the secret of the call bridge, which the bridge and every
- * node know, so neither has to keep a guest list.
+ * Proof that an account was admitted to a call. It is signed with the secret of the call bridge, which the bridge and
+ * every node know, so neither has to keep a list of admitted accounts.
  *
  * @param kind what the ticket proves
  * @param space the ID of the space
  * @param call the ID of the live call
  * @param bridge the name of the call bridge whose secret signs the ticket
- * @param instance the process of that bridge that accepts the ticket; a restarted bridge has forgotten the used tickets
+ * @param instance identifies the bridge process that accepts the ticket. A restarted bridge no longer knows which
+ *     tickets were used, so it must reject all older ones
  * @param account the bare JID that may use the ticket
  * @param nickname the resource of the participant's JID in the call
  * @param expires the time after which the bridge refuses the ticket
@@ -47,11 +48,17 @@ public record AdmissionTicket(
         ENTRY,
         /** Admits a returning participant once, even to a locked call. */
         REENTRY,
-        /** Issued by the bridge to a participant. It admits nobody, but a node exchanges it for a {@link #REENTRY} ticket. */
+        /**
+         * Proves that a participant has entered the call. The bridge issues it. It cannot be used to enter, but the
+         * participant can exchange it at any node for a {@link #REENTRY} ticket.
+         */
         RECEIPT
     }
 
-    /** Returns the receipt for the participant that entered with this ticket. */
+    /**
+     * Returns a copy of this ticket of the kind {@link Kind#RECEIPT}, with which the participant can later request
+     * re-entry to the call.
+     */
     public AdmissionTicket receipt() {
         return new AdmissionTicket(
                 Kind.RECEIPT, space, call, bridge, instance, account, nickname, owner, expires, nonce);

@@ -23,8 +23,9 @@ import org.trestle.xmpp.feature.calls.space.SpaceField;
 import org.trestle.xmpp.feature.calls.space.SpaceStore;
 
 /**
- * Decides who may join a space, starts its call, and issues the ticket for the call bridge. Callers apply the rate limits.
- * The stages never fail. An instance has no state of its own. Thread-safe.
+ * Decides who may join a space (a permanent call address), starts the space's call, and issues the signed ticket that
+ * the participant presents to the call bridge. Callers must apply the rate limits. The returned stages never fail; a
+ * failure is returned as a denial. Stateless and thread-safe.
  */
 public final class CallAdmission {
     private static final int NONCE_BYTES = 12;
@@ -38,7 +39,7 @@ public final class CallAdmission {
     private final SecureRandom random;
 
     /**
-     * What a guest or a user presents. A value that was not given is empty.
+     * The credentials with which a guest or a user asks to join a call. A value that was not given is an empty string.
      *
      * @param id a call ID; a join link may contain the ID of the space instead
      * @param secret the secret from a join link
@@ -75,7 +76,8 @@ public final class CallAdmission {
     }
 
     /**
-     * Returns why the credentials do not admit to the space, for the log, or null if they do.
+     * Checks the credentials for a space. Returns null if they are accepted, and otherwise the reason for the refusal,
+     * which is meant for the log.
      *
      * @param user the bare JID of a user who has signed in, or null for a guest
      */
@@ -104,7 +106,10 @@ public final class CallAdmission {
         return "the passcode was " + (credentials.passcode().isEmpty() ? "missing" : "wrong");
     }
 
-    /** Admits an account against which there is no {@link #objection}. Each admission is a separate participant. */
+    /**
+     * Starts the space's call if necessary, and issues a ticket with which the account can enter it. The caller must
+     * have checked the credentials with {@link #objection}. An account that is admitted twice becomes two participants.
+     */
     public CompletionStage<AdmissionResult> admit(Space space, String account) {
         String nickname = RandomIds.hex(random, NICKNAME_BYTES);
         return calls.start(space.id())
@@ -113,7 +118,8 @@ public final class CallAdmission {
     }
 
     /**
-     * Exchanges a receipt, or an unexpired ticket, for a ticket to the same call on the bridge that hosts it now.
+     * Issues a new admission ticket for the same call, valid at the bridge that hosts the call now. The old ticket must
+     * be unexpired, or of the kind {@link Kind#RECEIPT}, whose expiry is ignored.
      *
      * @param account the bare JID of the authenticated requester
      */

@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 import org.trestle.cluster.api.ByteFormat;
 
 /**
- * The call in a space. The row is also the claim that makes exactly one call bridge its host.
+ * The replicated record of the call that is running in a space. It also assigns the call to exactly one call bridge.
  *
  * @param id a UUID that stays the same when the call moves to another bridge
  * @param space the ID of the space
@@ -19,8 +19,9 @@ import org.trestle.cluster.api.ByteFormat;
  * @param peak the highest number of simultaneous participants
  * @param members the participants, as the bridge last reported them
  * @param removed the accounts that the owner has removed, which are not admitted again; the oldest is first
- * @param presentAtLock the accounts that were in the call when it was locked; empty if it is not locked. {@code members}
- *     cannot serve this purpose, because it is incomplete while the participants rejoin after a failure.
+ * @param presentAtLock the accounts that were in the call when it was locked; empty if it is not locked.
+ *     {@code members} cannot serve this purpose, because it is incomplete while the participants rejoin after a
+ *     failure.
  */
 public record LiveCall(
         String id,
@@ -70,7 +71,10 @@ public record LiveCall(
         return new LiveCall(id, space, bridge, started, lastUsed, value, peak, members, removed, present);
     }
 
-    /** Returns whether a former participant may return despite the lock. */
+    /**
+     * Returns whether a former participant may rejoin: either the call is not locked, or the account was in the call
+     * when it was locked.
+     */
     public boolean admitsReturnOf(String account) {
         return !locked || presentAtLock.contains(account);
     }
@@ -86,7 +90,8 @@ public record LiveCall(
         if (value.equals(members)) {
             return this;
         }
-        // A participant who entered just before the lock may be reported only after it.
+        // If the call is locked, add the reported participants to those who may rejoin. The bridge's report of a
+        // participant who entered just before the lock can arrive after the lock.
         List<String> present = locked ? withAccountsOf(value) : List.of();
         return new LiveCall(
                 id, space, bridge, started, now, locked, Math.max(peak, value.size()), value, removed, present);

@@ -24,9 +24,9 @@ import org.trestle.xmpp.feature.calls.space.RandomIds;
 import org.trestle.xmpp.feature.calls.space.SpaceException;
 
 /**
- * Stores the live calls, keyed by the ID of their space. Every write is conditional on the row that was read, so a space has
- * at most one call and that call has one host. A bridge learns of changes at its next heartbeat. Stages fail with
- * {@link SpaceException} or with the failure of the commit. An instance has no state of its own. Thread-safe.
+ * Stores the running calls, keyed by the ID of their space. Every write is a compare-and-set on the call's row, so a
+ * space has at most one call and that call has one hosting bridge. A bridge learns of changes at its next heartbeat.
+ * The returned stages fail with {@link SpaceException} or with the failure of the commit. Stateless and thread-safe.
  */
 public final class LiveCallStore {
     /** A call ends when it has had no participants for this long. */
@@ -35,7 +35,10 @@ public final class LiveCallStore {
     private static final String TABLE = "calls";
     private static final int MAX_ATTEMPTS = 20;
 
-    /** An admission to an empty call postpones its end, with at most one commit in this time. */
+    /**
+     * Admitting someone to an empty call restarts its {@link #EMPTY_TIMEOUT}. To limit the number of commits, this
+     * happens at most once per this interval.
+     */
     private static final Duration TOUCH_INTERVAL = Duration.ofSeconds(5);
 
     private final Tables tables;
@@ -54,7 +57,7 @@ public final class LiveCallStore {
         return hosts;
     }
 
-    /** Completes when this node has applied every change that was committed before the call. */
+    /** Completes when this node has applied every change that was committed before this method was invoked. */
     public CompletionStage<Void> catchUp() {
         return tables.barrier();
     }
@@ -102,7 +105,10 @@ public final class LiveCallStore {
                 .thenApply(Objects::requireNonNull);
     }
 
-    /** Like {@link #start}, but fails with {@link ErrorCategory#MISSING} if this call has ended. */
+    /**
+     * Moves the call to another bridge if its bridge is unavailable. Unlike {@link #start}, it never starts a new call,
+     * and fails with {@link ErrorCategory#MISSING} if this call has ended.
+     */
     public CompletionStage<LiveCall> ensureHosted(LiveCall call) {
         return update(call, this::hosted);
     }
@@ -168,7 +174,10 @@ public final class LiveCallStore {
         return current;
     }
 
-    /** Replaces a row with the result of {@code change}, in which null stands for a missing row. */
+    /**
+     * Replaces the space's call with the result of {@code change}, and retries after a conflict. A null argument or
+     * result of {@code change} means that the space has no call.
+     */
     private CompletionStage<@Nullable LiveCall> write(
             String space, int attempt, Function<@Nullable LiveCall, @Nullable LiveCall> change) {
         Row row = tables.get(TABLE, space);

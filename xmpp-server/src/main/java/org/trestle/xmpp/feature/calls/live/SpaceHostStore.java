@@ -9,8 +9,9 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Row;
 
 /**
- * Stores which call bridges can host spaces. A bridge is available while it has a row here and a connection to a node. The
- * node that receives its heartbeats deletes the row when they stop. An instance has no state of its own. Thread-safe.
+ * Stores which call bridges can host the calls of spaces. A bridge is available while it has a row in this store and is
+ * connected to a node. The node that receives a bridge's heartbeats deletes the row when the heartbeats stop. Stateless
+ * and thread-safe.
  */
 public final class SpaceHostStore {
     private static final String TABLE = "space-hosts";
@@ -46,7 +47,10 @@ public final class SpaceHostStore {
                                 .build());
     }
 
-    /** Deletes the row of a bridge, unless the bridge has since restarted or moved its heartbeats to another node. */
+    /**
+     * Deletes the row of a bridge if it still equals {@code host}. The row is kept if the bridge has since restarted,
+     * or now sends its heartbeats to another node.
+     */
     public CompletionStage<?> unregister(SpaceHost host) {
         Row row = cluster.tables().get(TABLE, host.domain());
         return row == null || !SpaceHost.decode(row.value()).equals(host)

@@ -13,12 +13,12 @@ import org.trestle.auth.ErrorCategory;
  * The cluster's rules for joining calls in a browser. The field names are those of {@code /api/v1/webBridges}.
  *
  * @param url the address at which guests reach the join page, without a trailing slash; null for the default
- * @param idEntryMode {@code disabled} if guests may not type a call ID. {@code secure} and {@code legacy} both ask for the
- *     call ID and the passcode together
+ * @param idEntryMode {@code disabled} if guests may not type a call ID. {@code secure} and {@code legacy} both ask for
+ *     the call ID and the passcode together
  * @param allowWeblinkAccess whether join links admit guests
- * @param showSignIn whether the join page offers users to sign in
- * @param resolveCoSpaceCallIds whether a typed call ID is looked up among the spaces; third-party call bridges are asked
- *     in either case
+ * @param showSignIn whether the join page shows a sign-in option
+ * @param resolveCoSpaceCallIds whether a call ID that a guest types is looked up among this server's spaces;
+ *     third-party call bridges are queried for the ID regardless of this setting
  */
 public record GuestPolicy(
         @Nullable String url,

@@ -26,12 +26,17 @@ public record Space(String id, Map<SpaceField, String> values) {
         return values.get(field);
     }
 
-    /** Returns the name to display. A space without a name is shown by its URI, call ID or ID. */
+    /**
+     * Returns the name to display. If the space has no name, this is the first of its URI, its call ID and its UUID
+     * that is set.
+     */
     public String displayName() {
         return values.getOrDefault(SpaceField.NAME, values.getOrDefault(SpaceField.URI, joinId()));
     }
 
-    /** Returns the identifier in the join link: the call ID, or the ID if the space has no call ID. */
+    /**
+     * Returns the identifier to put in the join link: the call ID if the space has one, and otherwise the space's UUID.
+     */
     public String joinId() {
         return values.getOrDefault(SpaceField.CALL_ID, id);
     }
@@ -45,7 +50,9 @@ public record Space(String id, Map<SpaceField, String> values) {
         return account.equals(get(SpaceField.OWNER_JID));
     }
 
-    /** Returns whether a field is set to the typed value. The comparison takes constant time. */
+    /**
+     * Returns whether the field is set and equals the value that the user entered. The comparison takes constant time.
+     */
     public boolean matches(SpaceField field, String typed) {
         String value = get(field);
         return value != null
@@ -54,7 +61,7 @@ public record Space(String id, Map<SpaceField, String> values) {
                         value.getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Omits the passcode and the link secret. */
+    /** Returns a description without the passcode and the link secret, so that they cannot reach a log. */
     @Override
     public String toString() {
         return "Space[" + id + "]";

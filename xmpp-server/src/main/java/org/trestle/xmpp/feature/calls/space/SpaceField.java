@@ -9,7 +9,10 @@ import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.xml.XmlWriter;
 
-/** The fields of a space. Their API names are those of {@code /api/v1/coSpaces}, and are also the stored names. */
+/**
+ * The fields of a space. Each field has the name that {@code /api/v1/coSpaces} uses for it, and is also stored under
+ * that name.
+ */
 public enum SpaceField {
     NAME("name", "name"),
     URI("uri", "URI"),
@@ -18,7 +21,7 @@ public enum SpaceField {
     PASSCODE("passcode", "passcode"),
     /** The secret in the join link, which admits a guest without the passcode. */
     SECRET("secret", "link secret"),
-    /** If it is {@code false}, only the owner may join. */
+    /** Whether users other than the owner may join. If the value is {@code false}, only the owner may. */
     NON_MEMBER_ACCESS("nonMemberAccess", "guest access"),
     OWNER_JID("ownerJid", "owner"),
     /** Stored only for compatibility with scripts written for Cisco Meeting Server; it has no effect. */
@@ -60,8 +63,9 @@ public enum SpaceField {
     }
 
     /**
-     * Returns the form in which a value is stored and compared, without validating it. Call IDs and passcodes accept the
-     * digits of every script, because a guest's keyboard may produce no others.
+     * Converts a value that a user entered to the form in which it is stored and compared, without validating it.
+     * Non-ASCII digits in call IDs and passcodes are converted to ASCII, because a guest's keyboard may not have ASCII
+     * digits.
      */
     public String normalize(String typed) {
         return switch (this) {

@@ -24,9 +24,9 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.UnreadableException;
 
 /**
- * Stores the spaces of the cluster. Each call ID and URI has an index row that is written in the same change as its space, so
- * that two nodes cannot assign one value twice. Stages fail with {@link SpaceException} or with the failure of the commit.
- * An instance has no state of its own. Thread-safe.
+ * Stores the spaces (permanent call addresses) of the cluster. Each call ID and URI has an index row that is written
+ * atomically with its space, so that two nodes cannot assign the same value to different spaces. The returned stages
+ * fail with {@link SpaceException} or with the failure of the commit. Stateless and thread-safe.
  */
 public final class SpaceStore {
     public static final int MAX_SPACES = 20_000;
@@ -43,7 +43,10 @@ public final class SpaceStore {
     private final Tables tables;
     private final SecureRandom random;
 
-    /** The values that a change asks the store to generate. */
+    /**
+     * Selects the values that the store generates when it adds or updates a space: a call ID if the space has none, and
+     * a new secret for the join link.
+     */
     public record Generate(boolean callIdIfMissing, boolean newSecret) {
         public static final Generate NOTHING = new Generate(false, false);
     }
@@ -105,7 +108,7 @@ public final class SpaceStore {
         });
     }
 
-    /** Deletes a space. Its call bridge ends a live call at its next heartbeat. */
+    /** Deletes a space. If a call is running in the space, the call ends at the next heartbeat of its call bridge. */
     public CompletionStage<Space> delete(String id) {
         return retrying(1, () -> {
             Row row = existing(id);
