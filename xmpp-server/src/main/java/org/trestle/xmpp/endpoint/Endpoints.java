@@ -198,7 +198,10 @@ public final class Endpoints {
         return byId.get(id);
     }
 
-    /** Returns an open endpoint whose {@link Endpoint#audience} equals the argument, or null if there is none. */
+    /**
+     * Returns an open endpoint with this {@link Endpoint#audience}, or null if there is none. The audience is the key
+     * under which delivered presence is tracked; all connections of one component share it.
+     */
     public @Nullable Endpoint ofAudience(String audience) {
         for (Endpoint endpoint : byId.values()) {
             if (endpoint.isOpen() && endpoint.audience().equals(audience)) {

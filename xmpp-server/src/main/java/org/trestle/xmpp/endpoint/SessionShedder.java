@@ -60,8 +60,8 @@ final class SessionShedder {
         DETACHED_ANONYMOUS(55, 45),
         STALLED_ANONYMOUS(55, 45),
         /**
-         * Large sessions whose client is asleep. Ending one loses no messages, because the client reads them from its
-         * archives at its next login.
+         * Large sessions that have no connection and may wait days for their client. Ending one loses no messages,
+         * because the client reads them from its archives at its next login.
          */
         LARGE_SLEEPING(70, 60),
         LARGE_ANONYMOUS(80, 70),

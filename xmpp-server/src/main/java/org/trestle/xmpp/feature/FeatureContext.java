@@ -87,7 +87,10 @@ public interface FeatureContext {
     /** Limits the resumption timeout of these accounts; see {@link StreamFeatures#needsShortResumption}. */
     void useShortResumption(Predicate<BareJid> accounts);
 
-    /** Sets the handler that wakes the client of a resumable session. Only one feature may call this method. */
+    /**
+     * Sets the handler that wakes the client of a disconnected, resumable session, for example with a push
+     * notification. Only one feature may call this method.
+     */
     void wakeup(SessionWakeup wakeup);
 
     /** Returns whether a {@linkplain #serve service} of this server handles the domain. Thread-safe. */

@@ -28,7 +28,7 @@ public record JitsiInstallation(String domain, String rooms, String breweries) {
         return "auth." + domain;
     }
 
-    /** Returns the domain for anonymous logins, which is used when {@link #domain} requires an account. */
+    /** Returns the domain on which guests log in anonymously when logins to {@link #domain} require an account. */
     public String guests() {
         return "guest." + domain;
     }
@@ -54,8 +54,8 @@ public record JitsiInstallation(String domain, String rooms, String breweries) {
     }
 
     /**
-     * Returns whether the user is a service account: the focus, a video bridge, or a recorder or transcriber on a
-     * domain that clients hide.
+     * Returns whether the user is one of Jitsi's own programs: the focus, a video bridge, or a recorder or transcriber.
+     * Recorders and transcribers log in to a domain whose users are hidden by Jitsi clients.
      */
     public boolean isServiceAccount(Jid user) {
         return hasServiceAccounts(user.domain());
@@ -78,7 +78,8 @@ public record JitsiInstallation(String domain, String rooms, String breweries) {
         if (at.equals(rooms)) {
             return true;
         }
-        // The variable "label" is the length of the first label of the room domain, including its dot.
+        // A tenant's domain is the room domain with the tenant inserted after the first label. "label" is the length of
+        // that first label, including its dot.
         int label = rooms.length() - domain.length();
         return at.length() > rooms.length() + 1
                 && at.endsWith("." + domain)
@@ -102,8 +103,8 @@ public record JitsiInstallation(String domain, String rooms, String breweries) {
     }
 
     /**
-     * Returns the meeting's companion room on the domain of a service. For a tenant's meeting, the name starts with the
-     * tenant in brackets.
+     * Returns the JID of the room that accompanies a meeting on a service's domain, such as the meeting's lobby. For a
+     * tenant's meeting, the localpart starts with the tenant in brackets.
      */
     public BareJid companionRoom(BareJid meeting, String label) {
         String tenant = tenant(meeting.domain());
@@ -111,7 +112,10 @@ public record JitsiInstallation(String domain, String rooms, String breweries) {
         return BareJid.of((plain ? "" : "[" + tenant + "]") + meeting.local() + "@" + service(label));
     }
 
-    /** Returns the meeting that a companion room belongs to, or null if the name is invalid. */
+    /**
+     * The inverse of {@link #companionRoom}: returns the meeting to which a room on a service's domain, such as a
+     * lobby, belongs. Returns null if the room's name is invalid.
+     */
     public @Nullable BareJid meeting(BareJid companionRoom) {
         String name = companionRoom.local();
         int end = name.startsWith("[") ? name.indexOf(']') : -1;

@@ -49,7 +49,7 @@ public final class JitsiInstallations {
         return row == null ? null : JitsiInstallation.decode(row);
     }
 
-    /** Adds the write of an installation to a change. */
+    /** Adds a write to {@code change} that stores the installation. */
     public static Change.Builder put(Change.Builder change, JitsiInstallation installation) {
         return change.put(TABLE, installation.domain(), installation.encode());
     }
@@ -64,8 +64,9 @@ public final class JitsiInstallations {
     }
 
     /**
-     * Returns the installation whose meetings are at this domain, or null. If the domain is both the room domain of one
-     * installation and a tenant's domain of another, the former is returned.
+     * Returns the installation whose meeting rooms are at this domain, or null. A domain can be both the room domain of
+     * one installation and a tenant domain of another; the installation that has it as its room domain then takes
+     * precedence.
      */
     public @Nullable JitsiInstallation ofMeetings(String domain) {
         JitsiInstallation found = null;

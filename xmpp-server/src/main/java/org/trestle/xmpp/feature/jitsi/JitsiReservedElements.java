@@ -8,8 +8,9 @@ import org.trestle.xmpp.stanza.ElementFilter;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * The elements that Jitsi's client trusts to come from the server. The client selects them by local name, or by an
- * {@code xmlns} attribute in any namespace, so these filters ignore namespaces.
+ * Filters that match the elements which participants must not send, because Jitsi clients assume that they come from
+ * the server. The filters ignore namespaces, because clients look these elements up only by local name or by a literal
+ * {@code xmlns} attribute.
  */
 final class JitsiReservedElements {
     /** The values of {@code type} in the JSON messages that only the server sends. */
@@ -43,8 +44,9 @@ final class JitsiReservedElements {
     private JitsiReservedElements() {}
 
     /**
-     * Returns whether the element imitates a message from the server. Some clients resolve entities a second time
-     * before they parse the JSON, so both readings are checked.
+     * Returns whether a participant's {@code json-message} element imitates a message from the server. Some clients
+     * resolve XML entities a second time before they parse the JSON, so the text is checked both with and without that
+     * second decoding.
      */
     private static boolean posesAsServer(Element message) {
         String text = message.text();

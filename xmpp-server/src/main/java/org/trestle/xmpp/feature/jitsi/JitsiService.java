@@ -45,8 +45,8 @@ public interface JitsiService {
     }
 
     /**
-     * Returns whether the service's rooms are meetings themselves. The focus then creates them, and the rules of the
-     * other services apply.
+     * Returns whether the service's rooms are meetings themselves, as breakout rooms are. If so, the focus creates
+     * them, and the {@link #inMeetings} rules of all services apply to them.
      */
     default boolean hasMeetings() {
         return false;

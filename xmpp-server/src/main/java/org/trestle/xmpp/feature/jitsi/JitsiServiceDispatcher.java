@@ -111,9 +111,9 @@ final class JitsiServiceDispatcher implements DomainService {
     }
 
     /**
-     * Returns the meeting that a request concerns, or null. The sender must be an occupant of it. The room that the
-     * request names is preferred, then the room in the session's URL, then any other meeting. The last case covers
-     * breakout rooms, whose names differ from the one in the URL.
+     * Returns the meeting that a request concerns, or null. Only meetings in which the sender is an occupant qualify.
+     * The candidates are, in this order: the room named in the request, the room named in the URL of the sender's
+     * connection, and any other meeting of the sender. The last case finds breakout rooms, which the URL does not name.
      */
     private @Nullable BareJid room(@Nullable String named, JitsiInstallation installation, Endpoint sender) {
         if (named != null

@@ -33,7 +33,8 @@ public final class Json {
     }
 
     /**
-     * Returns a {@code json-message} element with a {@code room} attribute, which the focus requires outside the JSON.
+     * Returns a {@code json-message} element that also names the room in a {@code room} attribute. The focus reads the
+     * room from that attribute, not from the JSON.
      */
     public static Element message(BareJid room, Members members) {
         return messageElement(object(members))
@@ -47,8 +48,9 @@ public final class Json {
     }
 
     /**
-     * Builds a {@code json-message} element with all ampersands written as JSON escapes. Clients resolve XML entities a
-     * second time before they parse the JSON, so an entity for a quotation mark would otherwise end a JSON string.
+     * Builds a {@code json-message} element in which every ampersand is written as a JSON Unicode escape. Clients
+     * resolve XML entities a second time before they parse the JSON. Without the escape, user text that spells the
+     * entity for a quotation mark could end a JSON string early.
      */
     private static Element.Builder messageElement(String json) {
         return Element.of("json-message", Jitsi.NAMESPACE).text(json.replace("&", "\\u0026"));
@@ -75,7 +77,7 @@ public final class Json {
         return object;
     }
 
-    /** Returns a typed copy of a parsed object. */
+    /** Copies a parsed JSON object into a map with string keys. */
     public static Map<String, @Nullable Object> of(Map<?, ?> read) {
         Map<String, @Nullable Object> object = new LinkedHashMap<>();
         read.forEach((name, value) -> object.put(String.valueOf(name), value));

@@ -10,7 +10,10 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.xmpp.jid.BareJid;
 
-/** Stores one JSON object per meeting for a service. An empty object has no row. Thread-safe. */
+/**
+ * Stores one JSON object per meeting in a replicated table, on behalf of a Jitsi service such as polls. An empty object
+ * is represented by the absence of a row. Thread-safe.
+ */
 public final class JsonMeetingData {
 
     /** Called for each change on every node, in log order, on the thread that applies the log. */
@@ -25,12 +28,15 @@ public final class JsonMeetingData {
         this.data = data;
     }
 
-    /** Returns the same data, with changes counting against the sender's quota; see {@link MeetingData#chargedTo}. */
+    /**
+     * Returns a view of this data whose changes count against the storage quota of the request's sender; see
+     * {@link MeetingData#chargedTo}.
+     */
     public JsonMeetingData chargedTo(MeetingRequest request) {
         return new JsonMeetingData(data.chargedTo(request));
     }
 
-    /** Returns a copy that the caller may modify. */
+    /** Returns a copy of the meeting's JSON object, which the caller may modify. */
     public Map<String, @Nullable Object> get(BareJid room) {
         return read(data.get(room));
     }
@@ -44,15 +50,15 @@ public final class JsonMeetingData {
     }
 
     /**
-     * Applies an edit to the object. If the edit modifies the object, {@code more} adds further writes to the same
-     * change.
+     * Applies an edit to the meeting's JSON object and commits it. If the edit modifies the object, {@code more} is
+     * called to add further writes to the same atomic commit.
      */
     public CompletionStage<Boolean> change(
             BareJid room, Consumer<Map<String, @Nullable Object>> edit, Consumer<Change.Builder> more) {
         return data.change(room, now -> edited(now, edit), more);
     }
 
-    /** Adds the edit to a larger change. */
+    /** Adds the write for an edit of the meeting's JSON object to {@code change}, which the caller commits. */
     public void change(Change.Builder change, BareJid room, Consumer<Map<String, @Nullable Object>> edit) {
         data.change(change, room, now -> edited(now, edit));
     }

@@ -12,7 +12,10 @@ import org.trestle.xmpp.feature.muc.Rooms;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.jid.BareJid;
 
-/** Stores one row per meeting for a service. The row is deleted with the room. Thread-safe. */
+/**
+ * Stores the state of a Jitsi service, such as polls, in one replicated row per meeting. The row is deleted with the
+ * meeting's room. Thread-safe.
+ */
 public final class MeetingData {
     /** The maximum size of a row. */
     public static final int MAX_BYTES = 128 << 10;
@@ -37,7 +40,7 @@ public final class MeetingData {
     private final Rooms rooms;
     private final String table;
     private final ParticipantQuota quota;
-    /** The session that is charged for changes; null for those that the service makes by itself. */
+    /** The ID of the session whose storage quota the changes count against, or null if they count against no quota. */
     private final @Nullable String author;
 
     MeetingData(Tables tables, Rooms rooms, String name, ParticipantQuota quota) {
@@ -52,7 +55,7 @@ public final class MeetingData {
         this.table = table;
     }
 
-    /** Returns the same data, with changes counting against the quota of the participant who has sent the request. */
+    /** Returns a view of this data whose changes count against the storage quota of the request's sender. */
     public MeetingData chargedTo(MeetingRequest request) {
         Occupant sender = request.sender();
         return request.installation().isServiceAccount(sender.jid())
@@ -81,7 +84,10 @@ public final class MeetingData {
         return change(room, edit, more -> {});
     }
 
-    /** Applies an edit. If the edit modifies the value, {@code more} adds further writes to the same change. */
+    /**
+     * Applies an edit to the meeting's value and commits it. If the edit modifies the value, {@code more} is called to
+     * add further writes to the same atomic commit.
+     */
     public CompletionStage<Boolean> change(BareJid room, Edit edit, Consumer<Change.Builder> more) {
         return change(room, edit, more, 1);
     }
@@ -108,7 +114,10 @@ public final class MeetingData {
                         : change(room, edit, more, attempt + 1));
     }
 
-    /** Adds the edit to a larger change. That whole change fails if the meeting's row is written concurrently. */
+    /**
+     * Adds the write for an edit to {@code change}, which the caller commits. The whole commit fails if the meeting's
+     * row is modified concurrently.
+     */
     void change(Change.Builder change, BareJid room, Edit edit) {
         Row row = tables.get(table, room.toString());
         byte[] before = value(row);

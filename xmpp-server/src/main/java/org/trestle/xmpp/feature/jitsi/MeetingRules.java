@@ -29,8 +29,8 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
 /**
- * The rules of meeting rooms: the focus creates them, and they end when the last occupant leaves. It combines the rules
- * that the services add.
+ * The rules of Jitsi meeting rooms: the focus creates a room, and the room ends when the last occupant leaves. This
+ * class also applies the additional rules of Jitsi services such as the lobby.
  */
 final class MeetingRules implements RoomRules {
     /** The table with the creation time of each meeting, in milliseconds since the epoch. */
@@ -167,7 +167,10 @@ final class MeetingRules implements RoomRules {
         return isServiceAccount(user.jid()) ? null : first(each -> each.checkRequest(room, user, request));
     }
 
-    /** Adds the sender's name, so that newcomers can read it in the history after the sender has left. */
+    /**
+     * Adds the sender's display name to a groupchat message, so that users who join later see the name in the history
+     * even if the sender has left.
+     */
     @Override
     public Message message(Occupant user, Message original) {
         String name = original.content().hasChild("body", Namespaces.CLIENT) ? Jitsi.displayName(user) : "";

@@ -49,7 +49,10 @@ public final class Meetings {
         return context.services().isOutside(participant) ? services.outside() : services;
     }
 
-    /** Returns the storage with this name. The listener is called on every node when it changes. */
+    /**
+     * Creates the per-meeting storage with this name. The listener is called on every node when the data of a meeting
+     * changes.
+     */
     public MeetingData data(String name, MeetingData.Listener changed) {
         MeetingData data = new MeetingData(context.services().cluster().tables(), rooms, name, quota);
         context.untilClosed(data.follow(changed));
@@ -85,8 +88,8 @@ public final class Meetings {
     }
 
     /**
-     * Sends a message to the matching occupants that are connected to this node. Use it for events that every node
-     * observes; each occupant then gets the message exactly once.
+     * Sends a message to the matching occupants that are connected to this node. Use it from a listener that runs on
+     * every node, so that each occupant receives the message exactly once.
      */
     public void send(JitsiService from, BareJid room, Predicate<Occupant> recipient, Element content) {
         for (Occupant each : rooms.occupants(room)) {

@@ -6,16 +6,19 @@ import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Directory;
 
 /**
- * Limits how much one session adds to the polls, files and other data of all its meetings. The data is charged to the
- * meetings, so without this limit one participant could use up their memory. Thread-safe.
+ * Limits how many bytes one session may add to the polls, shared files and other data of all its meetings. That data
+ * counts against the memory limit of meetings, which one participant could otherwise exhaust. Thread-safe.
  */
 final class ParticipantQuota implements Directory.Listener {
     private static final int MAX_SESSION_BYTES = 64 << 10;
 
-    /** The net growth that each session of this node has caused. */
+    /** The net number of bytes that each session of this node has added to meeting data, by session ID. */
     private final Map<String, Integer> sessions = new ConcurrentHashMap<>();
 
-    /** Records a change of the data, unless it would exceed the limit. Called on the session's event loop. */
+    /**
+     * Adds {@code growthBytes} to the session's usage. Returns false, and adds nothing, if the usage would exceed the
+     * limit. Called on the session's event loop.
+     */
     boolean admit(String session, int growthBytes) {
         int bytes = sessions.getOrDefault(session, 0) + growthBytes;
         if (bytes > MAX_SESSION_BYTES) {

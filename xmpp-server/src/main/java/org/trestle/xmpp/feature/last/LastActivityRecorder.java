@@ -25,7 +25,8 @@ final class LastActivityRecorder implements Directory.Listener {
     static final Duration PERIOD = Duration.ofSeconds(5);
 
     /**
-     * How long each node remembers a logout locally. This is much longer than it takes to reach the replicated table.
+     * How long each node remembers a logout in memory. This is much longer than the delay until the logout is committed
+     * to the replicated table.
      */
     static final Duration LOCAL_RETENTION = Duration.ofMinutes(2);
 
@@ -36,14 +37,17 @@ final class LastActivityRecorder implements Directory.Listener {
     static final int MAX_PENDING_ACCOUNTS = 20_000;
 
     /**
-     * A pending update of an account's last activity. {@code lost} means that the session's node was lost; all other
-     * nodes observe that, and only the leader commits the update.
+     * A pending update of an account's last activity. {@code lost} is true if the session ended because its node
+     * failed. Every surviving node queues such an update, but only the leader commits it.
      */
     private record Update(LastSeen seen, boolean lost) {}
 
     private final FeatureServices services;
     private final Map<String, Update> waiting = new ConcurrentHashMap<>();
-    /** The recent final logouts on any node, kept until they are certain to be in the table. */
+    /**
+     * When each account's last session ended, for recent logouts on any node. An entry bridges the time until the
+     * logout has been committed to the replicated table.
+     */
     private final Map<String, Instant> recentLogouts = new ConcurrentHashMap<>();
 
     private final Counter dropped;

@@ -20,9 +20,9 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * Implements XEP-0012: the uptime of this node, and the time since an account's last session ended. Only those who may
- * see an account's presence get an answer. Their requests to a full JID are delivered to the client, which answers
- * itself.
+ * Implements XEP-0012: the uptime of this node, and the time since an account's last session ended. Only senders that
+ * may see an account's presence can query the account. A permitted query to a full JID is delivered to that client,
+ * which answers it.
  */
 public final class LastFeature implements Feature {
     static final String NAMESPACE = "jabber:iq:last";
@@ -65,7 +65,8 @@ public final class LastFeature implements Feature {
     }
 
     /**
-     * Returns whether the request queries a resource whose presence the sender may not see, which XEP-0012 4 forbids.
+     * Returns whether the stanza is a last activity query to a full JID from a sender that may not see that user's
+     * presence. XEP-0012 4 forbids such queries.
      */
     private static boolean isUnauthorized(FeatureContext context, Stanza stanza) {
         if (!(stanza instanceof Iq iq) || iq.type() != Iq.Type.GET || !(iq.to() instanceof FullJid to)) {

@@ -16,7 +16,9 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.StanzaError;
 
-/** Implements XEP-0313 and XEP-0441 for accounts, from feature level 5 on. */
+/**
+ * Implements XEP-0313 and XEP-0441 for accounts. Archives are available once the cluster has reached feature level 5.
+ */
 public final class AccountArchiveFeature implements Feature {
     @Override
     public FeatureInfo info() {
@@ -56,7 +58,10 @@ public final class AccountArchiveFeature implements Feature {
         register(context, Iq.Type.SET, "prefs", requests.forOwner(requests::setPreferences), forbidden);
     }
 
-    /** Others get the same refusal whether or not the account exists. */
+    /**
+     * Registers one IQ handler for the account's owner, and another for all other senders. The other senders get the
+     * same refusal whether or not the account exists.
+     */
     private static void register(FeatureContext context, Iq.Type type, String name, IqHandler owner, IqHandler others) {
         context.iq(type, name, NAMESPACE, Scope.ACCOUNT, owner);
         context.iq(type, name, NAMESPACE, Scope.SUBSCRIBER, others);

@@ -37,9 +37,10 @@ import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.stanza.Message;
 
 /**
- * Commits archived messages. One command holds the record for both archives, the offline copy if the recipient has no
- * session for the message, and the sender's sequence number. The state machine rejects a command whose number it has
- * already seen, so a message that a client resends after a failover is archived and delivered once. Thread-safe.
+ * Commits messages to the archives of accounts. One log command contains the records for the sender's and the
+ * recipient's archive, the sender's sequence number and, if no session of the recipient can receive the message, an
+ * offline copy. The state machine rejects a command whose sequence number it has already seen. A message that a client
+ * resends after a failover is therefore archived and delivered only once. Thread-safe.
  */
 final class AccountArchiveStore implements AutoCloseable {
     private static final String SENDERS = SenderSequences.TABLE;
@@ -48,7 +49,10 @@ final class AccountArchiveStore implements AutoCloseable {
     private static final int MAX_CLEANUP_ROWS = 5_000;
     private static final int ROWS_PER_CHANGE = 200;
 
-    /** The row of a stream from another server is kept for this many cleanup intervals after its last message. */
+    /**
+     * The sequence number of a server-to-server stream, which is stored for duplicate detection, is kept for this many
+     * cleanup intervals after the stream's last message.
+     */
     private static final int STREAM_RETENTION_INTERVALS = 20;
 
     private final FeatureServices services;
@@ -58,7 +62,10 @@ final class AccountArchiveStore implements AutoCloseable {
     private final long submitter = new SecureRandom().nextLong();
     private final Map<EventLoop, ArchiveBatcher> batchers = new ConcurrentHashMap<>();
 
-    /** The offline copies that are being committed separately, by the log index of their messages. */
+    /**
+     * The pending commits of offline copies that were not part of their message's own commit, keyed by the log index of
+     * the message.
+     */
     private final Map<Long, CompletionStage<?>> lateCopies = new ConcurrentHashMap<>();
 
     /** The applied log index at each of the recent cleanups, oldest first. Only the cleanup task uses it. */
@@ -76,17 +83,17 @@ final class AccountArchiveStore implements AutoCloseable {
         cleanUpLater(CLEANUP_INTERVAL, this::cleanUp);
     }
 
-    /** Returns whether this process has submitted the command of a notice. */
+    /** Returns whether this server process submitted the archived message to which {@code notice} belongs. */
     boolean isOwn(RoutingNotice notice) {
         return notice.submitter() == submitter;
     }
 
     /**
-     * Submits a message with the next batch of the sender's event loop, on which it must be called.
+     * Adds a message to the next batch of commits of the sender's event loop. Must be called on that loop.
      *
-     * @param author the sender's account, if it archives the message
-     * @param recipient the recipient's account, if it archives the message
-     * @param onFailure runs on that loop if the commit fails, before the result completes
+     * @param author the sender's account, or null if the sender does not archive the message
+     * @param recipient the recipient's account, or null if the recipient does not archive the message
+     * @param onFailure runs on that loop if the commit fails, before the returned future completes
      * @return a future that completes normally on that loop when the commit has succeeded or failed
      * @throws StoreException if the store refuses the message
      */
@@ -129,7 +136,12 @@ final class AccountArchiveStore implements AutoCloseable {
         return RouteHooks.hasRecipient(message, services.cluster().directory().bindings(account.toString()));
     }
 
-    /** @param offlineId the ID that the recipient's record must have, or null to let the store derive one */
+    /**
+     * Builds the store operations that archive a message for its sender and its recipient.
+     *
+     * @param offlineId the archive ID in the message's offline copy, which the recipient's record must also use; null
+     *     lets the store choose the ID
+     */
     private StoreWrite write(
             Message message,
             Endpoint sender,
@@ -178,8 +190,9 @@ final class AccountArchiveStore implements AutoCloseable {
     }
 
     /**
-     * Stores an offline copy of a message whose recipient turned out to have no session for it. The message is not
-     * acknowledged before that commit has ended. Runs on the apply thread.
+     * Commits an offline copy of an archived message that no session of the recipient could receive when its log entry
+     * was applied. The sender's stanza is not acknowledged until this second commit has finished. Runs on the thread
+     * that applies the log.
      */
     void addOfflineCopy(long index, BareJid account, Message message) {
         OfflineCopyStore copies = storedMessages.offlineCopies();
@@ -190,7 +203,10 @@ final class AccountArchiveStore implements AutoCloseable {
         }
     }
 
-    /** Deletes the messages that were in flight while their account was deleted, before its name can be reused. */
+    /**
+     * Deletes the archived and offline messages of an account that no longer exists. Messages that were in flight
+     * during the account's deletion are stored after it, and a new account with the same name must not see them.
+     */
     void deleteOrphans(BareJid account) {
         cleanup.watch(services.store().write().deleteOwner(account.toString()).commit());
         OfflineCopyStore copies = storedMessages.offlineCopies();
@@ -213,7 +229,10 @@ final class AccountArchiveStore implements AutoCloseable {
         deleteEndedSenders();
     }
 
-    /** Deletes the sequence numbers of sessions that have ended. Only the leader does this. */
+    /**
+     * Deletes the sequence numbers that were stored for duplicate detection and whose sessions have ended. Only the
+     * Raft leader does this.
+     */
     private void deleteEndedSenders() {
         if (tables.size(SENDERS) == 0 || services.cluster().status().role() != NodeRole.LEADER) {
             cleanUpLater(CLEANUP_INTERVAL, this::cleanUp);

@@ -20,7 +20,10 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
 
-/** Submits the messages that accounts archive, and answers those that cannot be archived with an error. */
+/**
+ * Commits the messages that must be stored in the archives of accounts. If a message cannot be archived, its sender
+ * gets an error.
+ */
 final class AccountArchiver implements MessageArchiver {
     private final FeatureContext context;
     private final ArchivePolicy policy;
@@ -99,7 +102,8 @@ final class AccountArchiver implements MessageArchiver {
         if (sender.willResend()) {
             return;
         }
-        // An error cannot reach a sender that has gone, so this node stays responsible for the delivery.
+        // If the sender has disconnected, it cannot be told of the failure. Route the message again once this node is
+        // back in service.
         if (recipient != null && sender.isClosed() && context.router().routeWhenServing(message)) {
             return;
         }

@@ -13,14 +13,17 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Collects the archived messages of one event loop, because a log entry and its disk flush cost much more than one more
- * message in the entry. A message on a quiet loop is submitted at the end of the loop's iteration. Further ones wait
- * until the period has passed or a batch is full. Confined to the event loop.
+ * Batches the archived messages of one event loop into one log entry, because each entry costs a disk flush. If no
+ * batch was submitted recently, a message is submitted at the end of the current event loop iteration. Otherwise it
+ * waits until {@link #PERIOD_MILLIS} has passed or the batch is full. Confined to the event loop.
  */
 final class ArchiveBatcher {
     private static final long PERIOD_MILLIS = 5;
 
-    /** This is half the number of commits that one sender may have in flight, so a fast sender never waits for the period. */
+    /**
+     * A batch of this many messages is submitted without waiting for {@link #PERIOD_MILLIS}. The value is half the
+     * number of commits that one sender may have in flight, so a fast sender fills a batch before it is paused.
+     */
     private static final int FULL_BATCH_MESSAGES = 32;
 
     private static final class Commit {
@@ -41,7 +44,7 @@ final class ArchiveBatcher {
     private boolean periodRunning;
     private boolean flushQueued;
 
-    /** @param inOneEntry runs a task and combines the changes that it commits */
+    /** @param inOneEntry runs a task, and combines all changes that the task commits into one log entry */
     ArchiveBatcher(EventLoop loop, Consumer<Runnable> inOneEntry) {
         this.loop = loop;
         this.inOneEntry = inOneEntry;
@@ -109,7 +112,8 @@ final class ArchiveBatcher {
                 batchDone.complete(null);
             });
         } catch (RejectedExecutionException stopped) {
-            // The node is shutting down. The senders' streams have closed without an acknowledgement.
+            // The node is shutting down, so there is nobody to notify: the senders' streams have closed without
+            // acknowledging these messages.
         }
     }
 }

@@ -61,8 +61,9 @@ final class ArchiveFeed implements StoreListener {
     }
 
     /**
-     * Ends the sessions that may have missed messages, because this node has installed a snapshot in place of their log
-     * entries. Their clients would otherwise continue after a later ID, and never fetch those messages.
+     * Ends the sessions that may have missed archived messages because this node installed a snapshot instead of
+     * applying the messages' log entries. The clients then log in again and read the archive. Without this, a client
+     * would receive newer messages, continue its archive sync from their IDs, and never fetch the missed ones.
      */
     @Override
     public void skipped() {
@@ -79,7 +80,10 @@ final class ArchiveFeed implements StoreListener {
         }
     }
 
-    /** A session that has failed over in the meantime got the messages on another node, and must not be ended. */
+    /**
+     * Returns whether this node still hosts the session. A session that has failed over received the skipped messages
+     * on another node, and must not be ended.
+     */
     private boolean isServedHere(ClientSession session) {
         Cluster cluster = context.services().cluster();
         FullJid jid = session.address();
@@ -91,7 +95,10 @@ final class ArchiveFeed implements StoreListener {
                 && !session.isSuperseded();
     }
 
-    /** Does the work that only one node may do for a message. */
+    /**
+     * Finishes an archived message on the node that submitted it, so that these steps happen only once: removing data
+     * of deleted accounts, storing an offline copy if no session received the message, and notifying the listeners.
+     */
     private void complete(AppliedMessage applied, boolean received) {
         archived.increment();
         if (applied.notice.sender()) {
@@ -150,7 +157,8 @@ final class ArchiveFeed implements StoreListener {
 
         @Override
         public Message withArchiveId(BareJid account) {
-            // The router has sanitized the message only for its recipient.
+            // Sanitize the message again for any account other than the recipient, because the router has sanitized it
+            // only for the recipient.
             Message clean = account.equals(recipient()) ? message : hooks.sanitized(message, account);
             String id = idIn(account.toString());
             return id == null ? clean : ArchiveIds.stamped(clean, account, id);

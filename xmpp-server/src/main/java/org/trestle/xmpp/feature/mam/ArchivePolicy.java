@@ -24,7 +24,10 @@ final class ArchivePolicy {
         this.preferences = preferences;
     }
 
-    /** Returns whether every member has a store, and the operator has not turned archives off. */
+    /**
+     * Returns whether archiving is enabled: every cluster node has an archive store, and the operator has not turned
+     * archives off.
+     */
     boolean isEnabled() {
         return services.store().isAvailable() && !preferences.isTurnedOff();
     }
@@ -49,7 +52,8 @@ final class ArchivePolicy {
         if (sender == Priority.ANONYMOUS && services.domains().test(from.domain())) {
             return false;
         }
-        // Only a chat message is redirected from a resource that is not bound to the account (RFC 6121 8.5.3.2.1).
+        // Do not archive a message to an unbound resource unless it is a chat message. Only chat messages are then
+        // redirected to the bare JID (RFC 6121 8.5.3.2.1).
         if (message.type() != Message.Type.CHAT
                 && to instanceof FullJid full
                 && services.cluster().directory().binding(account.toString(), full.resource()) == null) {
@@ -59,9 +63,9 @@ final class ArchivePolicy {
     }
 
     /**
-     * Returns whether a user archives an archivable message that they send.
+     * Returns whether an archivable message to {@code to} is stored in the sender's archive.
      *
-     * @param toUser whether the recipient is already known to be a user
+     * @param toUser true if the caller already knows that the recipient is a user, and not a component or service
      */
     boolean senderArchives(BareJid sender, Jid to, DomainKind kind, boolean toUser) {
         boolean isUser = toUser

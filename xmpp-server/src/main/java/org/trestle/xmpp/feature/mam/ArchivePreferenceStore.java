@@ -30,7 +30,10 @@ final class ArchivePreferenceStore {
 
     private static final int CACHE_ENTRY_BYTES = 64;
 
-    /** Preferences that cannot be read may have forbidden archiving. */
+    /**
+     * The preferences that are used when the stored ones cannot be decoded. They archive nothing, because the stored
+     * ones may have forbidden archiving.
+     */
     private static final ArchivePreferences UNREADABLE =
             new ArchivePreferences(ArchivePreferences.Mode.NEVER, Set.of(), Set.of());
 
@@ -69,7 +72,10 @@ final class ArchivePreferenceStore {
         return cached.preferences;
     }
 
-    /** Commits preferences, and completes when the other nodes apply them to the messages that they route. */
+    /**
+     * Commits an account's preferences. Completes when the other nodes have also applied the change, so that it affects
+     * the messages routed by any node.
+     */
     CompletionStage<?> put(BareJid account, ArchivePreferences preferences, Endpoint requester) {
         return requester
                 .commit(tables, change(account, preferences))

@@ -18,13 +18,16 @@ public final class ArchivePreferenceTransfer {
         this.store = new ArchivePreferenceStore(tables);
     }
 
-    /** Returns null if the account has the default preferences. */
+    /** Returns the account's {@code prefs} element, or null if the account has the default preferences. */
     public @Nullable Element get(BareJid account) {
         ArchivePreferences preferences = store.of(account);
         return preferences.equals(ArchivePreferences.DEFAULT) ? null : preferences.element();
     }
 
-    /** The stage fails with a {@link StanzaErrorException} if the preferences are invalid. */
+    /**
+     * Stores the account's {@code prefs} element. The stage fails with a {@link StanzaErrorException} if the
+     * preferences are invalid.
+     */
     public CompletionStage<?> put(BareJid account, Element preferences) {
         try {
             return tables.commit(ArchivePreferenceStore.change(account, ArchivePreferences.parse(preferences)));

@@ -16,7 +16,7 @@ record AvModerationNotices(BareJid room, String media) {
         json.writeStringField("mediaType", media);
     }
 
-    /** Notifies all occupants that moderation has been enabled or disabled. */
+    /** Builds the notification for all occupants that moderation has been enabled or disabled. */
     Element enabled(MediaModeration now) {
         return Json.message(json -> {
             writeHeader(json);
@@ -25,7 +25,7 @@ record AvModerationNotices(BareJid room, String media) {
         });
     }
 
-    /** Sends the list of approved participants to the moderators and the focus. */
+    /** Builds the notification that tells the moderators and the focus which participants may unmute. */
     Element whitelist(MediaModeration now, boolean removed) {
         return Json.message(json -> {
             writeHeader(json);
@@ -40,8 +40,9 @@ record AvModerationNotices(BareJid room, String media) {
     }
 
     /**
-     * Notifies one participant that permission to unmute has been granted or revoked. {@code by} is the moderator who
-     * asks the participant to unmute.
+     * Builds the notification that tells one participant that permission to unmute has been granted or revoked.
+     *
+     * @param by the moderator who asks the participant to unmute, or null
      */
     Element approved(boolean allowed, @Nullable String by) {
         return Json.message(json -> {

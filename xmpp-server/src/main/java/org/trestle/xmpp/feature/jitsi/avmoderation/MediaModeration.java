@@ -11,7 +11,8 @@ import org.trestle.xmpp.feature.jitsi.Json;
  *
  * @param actor the occupant JID of the moderator who enabled or disabled moderation
  * @param whitelist the occupant JIDs that may unmute
- * @param startMuted the value in the room metadata before moderation was enabled
+ * @param startMuted the room metadata's {@code startMuted} value from before moderation was enabled; it is restored
+ *     when moderation is disabled
  */
 record MediaModeration(boolean enabled, String actor, List<String> whitelist, boolean startMuted) {
     /** The supported media types. */

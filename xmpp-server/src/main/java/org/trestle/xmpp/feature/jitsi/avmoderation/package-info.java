@@ -1,6 +1,6 @@
 /**
- * Audio and video moderation at {@code avmoderation.D}. While a media type is moderated, only participants whom a
- * moderator has approved may unmute. The focus also receives the lists, and mutes the other participants.
+ * Audio and video moderation at {@code avmoderation.<domain>}. While a media type is moderated, only participants whom
+ * a moderator has approved may unmute. The focus receives the list of approved participants, and mutes all others.
  */
 @NullMarked
 package org.trestle.xmpp.feature.jitsi.avmoderation;

@@ -12,9 +12,9 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /**
- * The rules that span a meeting and its breakout rooms. A nickname is unique across all of them, because clients keep
- * it when they move. The main room is kept while any breakout room has participants, even if the focus has briefly
- * left.
+ * The rules that apply to a meeting and its breakout rooms together. A nickname must be unique across all of these
+ * rooms, because a client keeps its nickname when it moves between them. The main room is not destroyed while any
+ * breakout room has participants, even if it is briefly empty because the focus has left.
  */
 record BreakoutGroupRules(BreakoutService breakout) implements RoomRules {
     /** Matches the nickname that clients derive from an anonymous user name: its first eight hexadecimal digits. */
@@ -47,9 +47,10 @@ record BreakoutGroupRules(BreakoutService breakout) implements RoomRules {
     }
 
     /**
-     * Returns whether the nickname has the form that clients derive from an anonymous user name, but does not match the
-     * anonymous name {@code local}. Unlike a check against the occupants, this also protects the nickname of a user who
-     * is briefly in no room while moving to a breakout room.
+     * Returns whether an anonymous user is trying to take the nickname of another anonymous user. Jitsi clients use the
+     * first eight hexadecimal digits of their anonymous user name as their nickname, so a nickname of that form must be
+     * a prefix of {@code local}. This test does not look at the occupants, so it also protects a user who is briefly in
+     * no room while moving to a breakout room.
      */
     private static boolean belongsToAnotherUser(String nick, @Nullable String local) {
         return local != null

@@ -23,7 +23,8 @@ final class BreakoutNotifier implements RoomListener {
     private final Set<BareJid> due = ConcurrentHashMap.newKeySet();
 
     /**
-     * The participants of each room in the last update. Most presence changes, such as muting, do not affect the list.
+     * The participants of each room as of the last update that was sent. It is used to skip updates, because most
+     * presence changes, such as muting, do not change the participant list.
      */
     private final Map<BareJid, Map<String, @Nullable Object>> lastSent = new ConcurrentHashMap<>();
 

@@ -52,14 +52,17 @@ record BreakoutRoomList(Map<BareJid, String> names, int counter) {
     }
 
     /**
-     * Returns the JID of a new breakout room. It cannot be guessed, and ends with the name of the meeting so that every
-     * node can find the main room.
+     * Generates the JID of a new breakout room. A random prefix makes the JID unguessable, and the rest contains the
+     * meeting's name, so that every node can derive the main room from it.
      */
     static BareJid room(BareJid companion) {
         return BareJid.of(UUID.randomUUID() + "_" + companion);
     }
 
-    /** The inverse of {@link #room}. Returns null if the JID is not that of a breakout room. */
+    /**
+     * The inverse of {@link #room}: removes the random prefix from the JID of a breakout room. Returns null if the JID
+     * is not that of a breakout room.
+     */
     static @Nullable BareJid companion(BareJid room) {
         return room.local().length() > UUID_CHARS + 1 && room.local().charAt(UUID_CHARS) == '_'
                 ? BareJid.of(room.toString().substring(UUID_CHARS + 1))

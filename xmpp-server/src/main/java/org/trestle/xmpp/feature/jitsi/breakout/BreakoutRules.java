@@ -12,8 +12,8 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /**
- * The rules of breakout rooms. Only rooms on a meeting's list can be created, and each user has the same affiliation as
- * in the main room.
+ * The rules of breakout rooms. A breakout room can be created only if a moderator has added it to the meeting's list of
+ * breakout rooms. Each user has the same affiliation as in the main room.
  */
 record BreakoutRules(BreakoutService breakout) implements RoomRules {
 
@@ -26,8 +26,8 @@ record BreakoutRules(BreakoutService breakout) implements RoomRules {
     }
 
     /**
-     * Refuses a user who has not been admitted to the meeting while its main room has a lobby. A client that receives
-     * this error joins the lobby.
+     * If the meeting has a lobby, refuses entry to a breakout room for a user who has not been admitted to the meeting.
+     * A client that receives this error joins the lobby.
      */
     @Override
     public @Nullable StanzaError checkNickname(BareJid room, String nick, Jid user) {

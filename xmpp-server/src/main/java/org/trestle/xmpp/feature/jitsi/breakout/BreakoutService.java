@@ -56,7 +56,10 @@ public final class BreakoutService implements JitsiService {
         all.rooms().listen(updates);
     }
 
-    /** Destroys the breakout rooms of a meeting that has ended. Every node tries, and the first one succeeds. */
+    /**
+     * Destroys the breakout rooms of a meeting that has ended. Every node calls this method, but only the first commit
+     * for each room has an effect.
+     */
     private void ended(BreakoutRoomList roomList) {
         for (BareJid room : roomList.names().keySet()) {
             meetings().rooms().destroyInBackground(room, "The meeting has ended.");

@@ -1,4 +1,4 @@
-/** Lets a moderator end a meeting for all participants with a message to {@code endconference.D}. */
+/** Lets a moderator end a meeting for all participants with a message to {@code endconference.<domain>}. */
 @NullMarked
 package org.trestle.xmpp.feature.jitsi.endconference;
 

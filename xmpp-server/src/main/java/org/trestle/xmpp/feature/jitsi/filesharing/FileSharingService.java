@@ -21,8 +21,8 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * Stores the metadata of shared files by file ID. It also stores which participant made the last change, because that
- * client needs no notification.
+ * Stores the metadata of the files that are shared in a meeting, by file ID. It also records which participant made the
+ * last change, so that every node can omit that participant when it announces the change.
  */
 public final class FileSharingService implements JitsiService {
     private static final String TYPE = "file-sharing";
@@ -77,7 +77,7 @@ public final class FileSharingService implements JitsiService {
 
     private void changed(BareJid room, Map<String, @Nullable Object> before, Map<String, @Nullable Object> after) {
         if (!(after.get(BY) instanceof String by)) {
-            return; // The meeting has ended.
+            return; // The row was deleted because the meeting has ended.
         }
         Predicate<Occupant> others = each -> !each.nick().equals(by);
         Map<String, @Nullable Object> gone = files(before);
@@ -119,7 +119,8 @@ public final class FileSharingService implements JitsiService {
                     Condition.BAD_REQUEST, "expected JSON of at most " + MAX_FILE_CHARS + " characters with a " + ID));
             return;
         }
-        // Nested values could exceed the depth limit when they are parsed as part of the list.
+        // Drop nested objects and arrays. The file's metadata is stored inside the meeting's file list, where they
+        // could exceed the JSON parser's depth limit.
         file.values().removeIf(each -> each instanceof Map || each instanceof List);
         Occupant author = request.sender();
         file.put("authorParticipantId", author.nick());

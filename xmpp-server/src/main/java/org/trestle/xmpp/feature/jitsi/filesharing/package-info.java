@@ -1,4 +1,7 @@
-/** The list of a meeting's shared files, at {@code filesharing.D}. The files themselves are stored on a web server. */
+/**
+ * The list of a meeting's shared files, at {@code filesharing.<domain>}. The files themselves are stored on a web
+ * server.
+ */
 @NullMarked
 package org.trestle.xmpp.feature.jitsi.filesharing;
 

@@ -47,8 +47,8 @@ record LobbyAdmissionRules(LobbyService lobby, RoomMetadataService metadata, Bre
     }
 
     /**
-     * Returns whether the meeting has a lobby. This also applies to its breakout rooms, because moderators can admit
-     * users from there.
+     * Returns whether the meeting to which this room belongs has a lobby. A breakout room reports the lobby of its main
+     * room, because moderators can also admit users while they are in a breakout room.
      */
     @Override
     public boolean hasLobby(BareJid room) {

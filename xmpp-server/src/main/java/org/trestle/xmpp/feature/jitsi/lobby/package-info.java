@@ -1,4 +1,4 @@
-/** The lobby: users wait in a room at {@code lobby.D} until a moderator of the meeting admits them. */
+/** The lobby: users wait in a room at {@code lobby.<domain>} until a moderator of the meeting admits them. */
 @NullMarked
 package org.trestle.xmpp.feature.jitsi.lobby;
 

@@ -43,7 +43,7 @@ record MetadataJoinRules(RoomMetadataService service, Meetings meetings, JsonMee
         for (Service each : offered.services()) {
             Login login = each.type().equals("stun") ? null : logins.of(each);
             if (login == null && !each.type().equals("stun")) {
-                continue; // A TURN server is useless without credentials.
+                continue; // Skip a TURN server for which there are no credentials.
             }
             json.writeStartObject();
             json.writeStringField("type", each.type());

@@ -54,7 +54,7 @@ public final class RoomMetadataService implements JitsiService {
     public void start(Meetings all) {
         meetings = all;
         data = all.json("metadata", (room, before, after) -> {
-            if (!after.isEmpty()) { // Empty metadata means that the meeting has ended, so nothing is sent for it.
+            if (!after.isEmpty()) { // Send the new metadata to all occupants. Empty metadata is not sent, because it means that the meeting has ended.
                 all.send(this, room, occupant -> true, Json.message(room, json -> {
                     json.writeStringField("type", TYPE);
                     json.writeFieldName("metadata");
@@ -92,7 +92,10 @@ public final class RoomMetadataService implements JitsiService {
         return data().get(room);
     }
 
-    /** Adds an edit of the metadata to a change that another service makes. */
+    /**
+     * Adds an edit of the room metadata to {@code change}, so that another service can commit it atomically with its
+     * own writes.
+     */
     public void change(Change.Builder change, BareJid room, Consumer<Map<String, @Nullable Object>> edit) {
         data().change(change, room, edit);
     }

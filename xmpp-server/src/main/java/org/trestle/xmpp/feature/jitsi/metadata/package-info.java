@@ -1,6 +1,6 @@
 /**
- * Room metadata at {@code metadata.D}: a JSON object that all participants of a meeting receive, and that moderators
- * and other services change.
+ * Room metadata at {@code metadata.<domain>}: a JSON object that all participants of a meeting receive, and that
+ * moderators and other services change.
  */
 @NullMarked
 package org.trestle.xmpp.feature.jitsi.metadata;

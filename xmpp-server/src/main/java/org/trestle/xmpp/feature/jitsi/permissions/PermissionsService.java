@@ -17,8 +17,9 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * Enforces the permissions of participants. Clients show buttons for the permissions in their self-presence. The
- * permissions of a token are stored in the presence, so that every node knows them.
+ * Enforces the permissions of participants, such as recording and dialing out. A client reads its permissions from its
+ * self-presence and shows the matching buttons. Permissions that come from a token are stored in the occupant's
+ * presence, so that every node can check them.
  */
 public final class PermissionsService implements JitsiService, RoomRules {
     public static final String FILES = "file-upload";
@@ -101,7 +102,7 @@ public final class PermissionsService implements JitsiService, RoomRules {
 
     /**
      * Checks the permission for a dial-out request. The request may name only the occupant's own room, because the
-     * gateway joins the named room and bypasses its lobby and password.
+     * dial-out gateway joins whichever room is named without passing its lobby or giving its password.
      */
     private static @Nullable StanzaError dialling(BareJid room, Occupant occupant, Element dial) {
         for (Element header : dial.children()) {
@@ -114,8 +115,8 @@ public final class PermissionsService implements JitsiService, RoomRules {
     }
 
     /**
-     * Checks the permission for a recording request. A stop request need not state the recording mode, so either
-     * permission suffices.
+     * Checks the permission for a request to record or live-stream. A stop request need not say which of the two it
+     * stops, so the recording permission is accepted for any stop request.
      */
     private static @Nullable StanzaError recording(Occupant occupant, Element request) {
         if ("stop".equals(request.attribute("action")) && check(occupant, RECORDING) == null) {

@@ -1,6 +1,6 @@
 /**
- * Permissions to record, dial out and share files. They come from the participant's token; if it lists none, moderators
- * have all of them.
+ * The permissions to record, dial out and share files. A participant's permissions come from their token. If the token
+ * lists none, the participant has all permissions if they are a moderator.
  */
 @NullMarked
 package org.trestle.xmpp.feature.jitsi.permissions;

@@ -18,8 +18,8 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /**
- * Stores the polls of each meeting in order, together with the latest command, which every node forwards to its
- * participants.
+ * Stores the polls of each meeting in creation order. The most recent request (a new poll or a vote) is stored with
+ * them, so that every node can forward it to the participants that are connected to that node.
  */
 public final class PollService implements JitsiService {
     private static final String TYPE = "polls";

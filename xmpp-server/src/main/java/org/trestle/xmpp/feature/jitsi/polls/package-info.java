@@ -1,6 +1,6 @@
 /**
- * Polls at {@code polls.D}. Any participant can create and answer them, and joining participants receive the earlier
- * polls.
+ * Polls at {@code polls.<domain>}. Any participant can create and answer them, and joining participants receive the
+ * earlier polls.
  */
 @NullMarked
 package org.trestle.xmpp.feature.jitsi.polls;

@@ -18,8 +18,9 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /**
- * Accumulates speaking times. The dominant speaker's own client reports each turn. Participants who are present compute
- * the totals themselves, so only joining participants receive them.
+ * Accumulates how long each participant of a meeting has spoken. A client reports when its user becomes the dominant
+ * speaker. The totals are sent only to joining participants, because clients that are already in the meeting compute
+ * them themselves.
  */
 public final class SpeakerStatsService implements JitsiService {
     private static final String TYPE = "speakerstats";
@@ -50,8 +51,8 @@ public final class SpeakerStatsService implements JitsiService {
             }
 
             /**
-             * Updates the speaking time of a participant who has left. Runs on every node, because the speaker's node
-             * may have failed. Only the first attempt changes the row.
+             * Stops counting the speaking time of a participant who left while speaking. Runs on every node, because
+             * the speaker's node may have failed; only the first commit changes the stored time.
              */
             @Override
             public void onLeft(BareJid room, Occupant occupant, boolean isHere) {
@@ -77,7 +78,7 @@ public final class SpeakerStatsService implements JitsiService {
     @Override
     public void handle(MeetingRequest request) {
         if (request.element().name().equals("faceLandmarks")) {
-            return; // Facial expressions are not stored; clients work without them.
+            return; // Ignore reports of facial expressions; clients work without them.
         }
         if (!request.element().name().equals(TYPE)) {
             request.refuse(StanzaError.of(Condition.BAD_REQUEST, "expected " + TYPE));
@@ -95,7 +96,7 @@ public final class SpeakerStatsService implements JitsiService {
         }));
     }
 
-    /** Ends the current turn of every speaker. */
+    /** Stops counting the speaking time of everyone who is currently marked as speaking. */
     private static void silence(Map<String, @Nullable Object> stored, long now) {
         List.copyOf(stored.keySet()).forEach(nick -> silence(stored, nick, now));
     }

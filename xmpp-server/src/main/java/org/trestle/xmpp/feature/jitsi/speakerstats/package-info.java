@@ -1,4 +1,4 @@
-/** Speaker statistics at {@code speakerstats.D}: how long each participant of a meeting has spoken. */
+/** Speaker statistics at {@code speakerstats.<domain>}: how long each participant of a meeting has spoken. */
 @NullMarked
 package org.trestle.xmpp.feature.jitsi.speakerstats;
 

@@ -25,8 +25,9 @@ import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
  */
 final class EncodedKeyParser {
     /**
-     * The first bytes, in hexadecimal, of a SEQUENCE that starts with an INTEGER, a certificate's body or an algorithm
-     * identifier. Fewer than one in a million random secrets matches by chance.
+     * Matches the first bytes, in hexadecimal, of a DER-encoded key or certificate: a SEQUENCE that starts with an
+     * INTEGER, a certificate's body or an algorithm identifier. Fewer than one in a million random shared secrets match
+     * by chance.
      */
     private static final Pattern DER_START =
             Pattern.compile("30(82[01]...(3082|3081|30..06|02)|81..(3081|30..06|02)|[2-7].(30[01].06|02010[01])).*");
@@ -96,7 +97,8 @@ final class EncodedKeyParser {
     private static SigningKey key(ASN1Sequence sequence) throws KeyFormatException {
         try {
             if (sequence.getObjectAt(0) instanceof ASN1Integer first) {
-                // PKCS #1, #8 and #12 and SEC 1 start a private key with a version; a public key has its modulus here.
+                // The first integer tells private keys from public ones. In PKCS #1, #8 and #12 and in SEC 1, a private
+                // key starts with a small version number, whereas an RSA public key starts with its large modulus.
                 if (first.getValue().bitLength() < Byte.SIZE) {
                     throw KeyFormatException.privateKey();
                 }

@@ -17,7 +17,10 @@ import org.jspecify.annotations.Nullable;
 final class JsonKeyParser {
     private JsonKeyParser() {}
 
-    /** Returns at least one key. */
+    /**
+     * Parses the public keys in a JSON text. The result is never empty; a text without a usable key causes an
+     * exception.
+     */
     static List<SigningKey> parse(String text) throws KeyFormatException {
         Map<String, Object> json;
         try {
@@ -49,7 +52,10 @@ final class JsonKeyParser {
         return keys;
     }
 
-    /** Skips the keys that cannot verify signatures (RFC 7517 section 5), unless no other key remains. */
+    /**
+     * Parses the members of a JWK set, and skips those that cannot verify signatures (RFC 7517 section 5). Throws if no
+     * usable key remains.
+     */
     private static List<SigningKey> keySet(List<?> set) throws KeyFormatException {
         List<SigningKey> keys = new ArrayList<>();
         KeyFormatException problem = new KeyFormatException("a JWK set without keys");

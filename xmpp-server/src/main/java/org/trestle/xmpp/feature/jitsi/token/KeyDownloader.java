@@ -19,7 +19,10 @@ import javax.net.ssl.SSLException;
 final class KeyDownloader {
     private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-    /** Created on the first download, because few nodes use a key server and the client costs a thread and a trust store. */
+    /**
+     * Holds the HTTP client, which is created lazily at the first download. The client needs a thread and a trust
+     * store, and most nodes never use a key server.
+     */
     private static final class Http {
         static final HttpClient CLIENT = HttpClient.newBuilder()
                 .version(HttpClient.Version.HTTP_1_1)

@@ -1,6 +1,9 @@
 package org.trestle.xmpp.feature.jitsi.token;
 
-/** The result of looking for the keys at one URL. Reasons are shown to unauthenticated clients, so they omit the URL. */
+/**
+ * The result of looking up the keys at one URL. The reason for a failure is shown to unauthenticated clients, so it
+ * must not contain the URL.
+ */
 sealed interface KeyLookup {
     record Found(SigningKeys keys) implements KeyLookup {}
 

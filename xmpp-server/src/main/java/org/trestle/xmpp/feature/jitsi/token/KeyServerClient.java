@@ -12,9 +12,9 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds a token's key at the configured URL. The URL is either a JWK set, or a directory in which each key is named after
- * the SHA-256 of its ID, as Jitsi's key servers do. Only the server's answers can tell the two apart, so the form of the
- * URL merely decides which is tried first.
+ * Fetches a token's public key from the configured key server URL. The URL is either a JWK set, or a directory with one
+ * file per key, named after the SHA-256 of the key ID, as on Jitsi's key servers. The URL alone does not show which
+ * kind it is, so this class tries the more likely kind first and then the other.
  */
 final class KeyServerClient {
     private static final Pattern USUAL_KEY_SET = Pattern.compile("(?i).*(\\.(json|pem|crt)|/(certs|jwks?)/?|\\?.*)");
@@ -50,8 +50,8 @@ final class KeyServerClient {
     }
 
     /**
-     * Looks the key up in a JWK set. An unknown key ID causes an early download, because the issuer may have rotated
-     * its keys.
+     * Looks the key up in a JWK set. If the cached set lacks the key ID, the set is downloaded again before it expires,
+     * because the issuer may have rotated its keys.
      */
     private CompletionStage<KeyLookup> inKeySet(URI address, @Nullable String id) {
         return cache.get(address, PublicKeyCache.KEY_TTL, true)

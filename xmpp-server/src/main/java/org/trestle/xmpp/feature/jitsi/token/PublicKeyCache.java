@@ -13,14 +13,16 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Caches key files by URL, and lets all logins that need the same file wait for one download. Unauthenticated clients
- * choose the key IDs and thereby the URLs, so failed lookups have a table of their own and cannot evict keys, and the
- * limit on downloads does not apply to a file that is known to exist. Thread-safe.
+ * Caches key files by URL, and lets all logins that need the same file share one download. Thread-safe.
+ *
+ * <p>An unauthenticated client chooses the key ID in its token, and thereby the URL. Two rules keep such a client from
+ * disrupting valid logins. Failed lookups are cached separately, so they cannot evict keys. And the limit on concurrent
+ * downloads does not apply to a file that is known to exist.
  */
 final class PublicKeyCache {
     static final Duration KEY_TTL = Duration.ofHours(1);
 
-    /** How long after its download a key remains in use while the key server fails. */
+    /** If the key server is failing, a cached key is still used until this long after its download. */
     static final Duration STALE_KEY_TTL = Duration.ofHours(24);
 
     /** The minimum time between two downloads of one file. */
@@ -118,7 +120,7 @@ final class PublicKeyCache {
             waiting -= download.waiting;
             failures.remove(address);
             if (result instanceof KeyLookup.Absent) {
-                found.remove(address); // The issuer has withdrawn the key.
+                found.remove(address); // Drop the cached key: the issuer has withdrawn it.
             }
             Map<URI, Entry> table = result instanceof KeyLookup.Found ? found : failures;
             table.put(address, new Entry(result, nanos.getAsLong()));

@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.csv.TextDecoder;
 
 /**
- * The public keys in a file. The parser also decides what may be a shared secret: anything that resembles a public key
- * is either read as one or refused, because anyone with the secret can sign tokens.
+ * The public keys in a file. The parser also decides whether a file may be used as a shared secret. A file that
+ * resembles a public key is either parsed as one or refused, and is never treated as a secret. Otherwise anyone who
+ * knows the public key could sign tokens.
  */
 public record SigningKeys(List<SigningKey> keys) {
     public static final int MAX_FILE_BYTES = 256 << 10;
@@ -74,8 +75,8 @@ public record SigningKeys(List<SigningKey> keys) {
     }
 
     /**
-     * Reads keys that have been encoded once more: DER in hexadecimal, or a whole PEM or JSON file in base64, which is
-     * how Kubernetes shows secrets.
+     * Parses keys that have an additional layer of encoding: DER written in hexadecimal, or a whole PEM or JSON file in
+     * base64, which is how Kubernetes shows secrets.
      */
     private static List<SigningKey> inSecondEncoding(String text) throws KeyFormatException {
         String hex = text.replaceAll("[\\s:]", "");
@@ -102,8 +103,8 @@ public record SigningKeys(List<SigningKey> keys) {
     }
 
     /**
-     * Returns the form in which the keys are stored. A single unrestricted key is stored as PEM, which earlier releases
-     * can read, and anything else as a JWK set.
+     * Encodes the keys for storage. A single key without a key ID or an algorithm restriction is encoded as PEM, which
+     * earlier releases can read. Anything else is encoded as a JWK set.
      */
     public String encode() throws KeyFormatException {
         SigningKey first = keys.get(0);

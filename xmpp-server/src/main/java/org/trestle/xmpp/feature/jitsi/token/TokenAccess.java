@@ -9,16 +9,18 @@ import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.stanza.StanzaError;
 
 /**
- * Decides which users may use an installation that requires tokens. An installation is identified by its login domain.
- * The answers are valid only on the node of the user's session, which holds the token. Thread-safe.
+ * Decides which users may use a Jitsi Meet installation that requires tokens. An installation is identified by its
+ * login domain. Call these methods only on the node of the user's session, because no other node has the session's
+ * token. Thread-safe.
  */
 public record TokenAccess(FeatureServices services) {
     public static final StanzaError TOKEN_REQUIRED = StanzaError.of(
             StanzaError.Condition.NOT_ALLOWED, "these meetings require a token; log in to their domain with one");
 
     /**
-     * Whether a session is a user of the installation: it has logged in there with a token or a password, or it is a
-     * guest whom the operator has allowed. An installation without tokens admits everybody.
+     * Returns whether a session may use the Jitsi Meet installation. It may if it has logged in to the installation's
+     * domain with a token or a password, or if it is a guest and the operator allows guests. An installation that does
+     * not require tokens admits everybody.
      */
     public boolean admits(String installation, ClientSession session) {
         TokenSettings terms = terms(installation);

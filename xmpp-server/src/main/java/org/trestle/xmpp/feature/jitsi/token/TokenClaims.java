@@ -49,16 +49,17 @@ record TokenClaims(String room, String tenant, Map<?, ?> context) {
     }
 
     /**
-     * Returns whether the token is valid for {@code name}, which is the tenant, or the domain for meetings without a
-     * tenant.
+     * Returns whether the token is valid for the meetings of a tenant. {@code name} is the tenant's name or, for
+     * meetings without a tenant, the installation's domain.
      */
     boolean allowsTenant(String name) {
         return tenant.equals(ANY) || canonical(tenant).equals(canonical(name));
     }
 
     /**
-     * Returns a name as Jitsi Meet compares it: percent-decoded, in NFKC and in lower case. The web client encodes the
-     * name in the room's JID, while token issuers write it either way.
+     * Normalizes a name for comparison as Jitsi Meet does: percent-decoded, in NFKC and in lower case. This is needed
+     * because the web client percent-encodes the name in the room's JID, whereas a token may contain the name encoded
+     * or not.
      */
     private static String canonical(String name) {
         String decoded;
@@ -67,7 +68,8 @@ record TokenClaims(String room, String tenant, Map<?, ?> context) {
         } catch (IllegalArgumentException notEncoded) {
             decoded = name;
         }
-        // Invalid UTF-8 stays encoded, because different sequences would all decode to the replacement character.
+        // If the decoded bytes are not valid UTF-8, keep the percent-encoded name. Different invalid names would
+        // otherwise compare as equal, because they all decode to the replacement character.
         return Normalizer.normalize(decoded.contains("\uFFFD") ? name : decoded, Normalizer.Form.NFKC)
                 .toLowerCase(Locale.ROOT);
     }

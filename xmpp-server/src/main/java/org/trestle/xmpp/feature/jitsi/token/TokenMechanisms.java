@@ -19,8 +19,8 @@ import org.trestle.auth.scram.ScramUpgrade;
 import org.trestle.cluster.api.Tables;
 
 /**
- * On a domain that requires tokens, ties SASL ANONYMOUS to a valid token in the connection URL. Other mechanisms are
- * unchanged.
+ * On a domain that requires tokens, lets SASL ANONYMOUS succeed only if the connection URL contains a valid token.
+ * Other mechanisms are unchanged.
  */
 public final class TokenMechanisms implements SaslMechanisms {
     private static final String ANONYMOUS = "ANONYMOUS";

@@ -33,7 +33,7 @@ public record TokenRules(
         Rooms rooms)
         implements RoomRules {
     /**
-     * A meeting as a token names it.
+     * A meeting, with the value that a token must contain to be valid for it.
      *
      * @param subject the value that the claim {@code sub} must have: the tenant, or the domain if there is no tenant
      */
@@ -85,8 +85,9 @@ public record TokenRules(
             added.add(claims.identity());
             added.add(claims.permissions());
         } else if (user.domain().equals(installation) && access.terms(installation) != null) {
-            // The token's claims are not available, so copy the elements from the occupant's previous presence. A
-            // moderator whose presence has no permissions element would have all permissions.
+            // The token's claims are not available, so copy the identity and permissions elements from the occupant's
+            // previous presence. Omitting them is unsafe, because a moderator without a permissions element has all
+            // permissions.
             for (Occupant occupant : rooms.occupants(room)) {
                 if (occupant.jid().equals(user)) {
                     Payload before = Payload.of(occupant.presence());

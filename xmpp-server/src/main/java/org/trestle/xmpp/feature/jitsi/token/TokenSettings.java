@@ -41,12 +41,13 @@ public record TokenSettings(String issuer, KeyType proof, String key, boolean gu
                                 KeyType.valueOf(in.readUTF()),
                                 in.readUTF(),
                                 in.readBoolean(),
-                                in.available() > 0 && in.readBoolean())); // Rows of earlier releases lack this field.
+                                in.available() > 0 && in.readBoolean())); // Rows written by earlier releases lack this last field.
     }
 
     /**
-     * Returns the stored public keys, or null if the key is a shared secret or a URL. A stored secret is parsed too,
-     * because earlier releases stored a public key without PEM markers as a secret, which anybody could sign with.
+     * Returns the stored public keys, or null if the setting is a shared secret or a URL. A value that is stored as a
+     * secret is also parsed, and is treated as a public key if it is one. Earlier releases stored a public key without
+     * PEM markers as a secret, and using it as a secret would let anyone sign tokens.
      */
     public @Nullable SigningKeys publicKeys() throws KeyFormatException {
         SigningKeys keys = proof == KeyType.KEY_SERVER ? null : SigningKeys.parse(key.getBytes(StandardCharsets.UTF_8));
@@ -74,7 +75,7 @@ public record TokenSettings(String issuer, KeyType proof, String key, boolean gu
         }
     }
 
-    /** Adds the write of a domain's settings to a change. A null value disables tokens. */
+    /** Adds a write to {@code change} that stores the token settings of a domain. Null settings disable tokens. */
     public static Change.Builder put(Change.Builder change, String domain, @Nullable TokenSettings terms) {
         return terms == null ? change.delete(TABLE, domain) : change.put(TABLE, domain, terms.encode());
     }
@@ -89,7 +90,7 @@ public record TokenSettings(String issuer, KeyType proof, String key, boolean gu
         });
     }
 
-    /** Omits the secret. */
+    /** Returns a description without the shared secret, so that the secret cannot reach a log. */
     @Override
     public String toString() {
         return "tokens of " + issuer + " by " + proof;

@@ -28,7 +28,7 @@ final class TokenVerifier {
     /** The tolerated clock difference between the token issuer and this server. */
     private static final int SKEW_SECONDS = 30;
 
-    /** Bounds the signature checks that one login can cause. */
+    /** The maximum number of keys against which one token is checked. It limits the work that one login can cause. */
     private static final int MAX_KEYS_TRIED = 8;
 
     private static final int MAX_PARSED_SETTINGS = 256;
@@ -39,7 +39,10 @@ final class TokenVerifier {
     /** The unverified header of a token. */
     private record Header(String algorithm, @Nullable String keyId) {}
 
-    /** A stored key. If both fields are null, it is a shared secret. */
+    /**
+     * The parsed form of the configured key: either its public keys, or the reason why it cannot be used. If both
+     * fields are null, the key is a shared secret.
+     */
     private record StoredKey(
             @Nullable SigningKeys keys, @Nullable String problem) {}
 
@@ -84,7 +87,7 @@ final class TokenVerifier {
             signature.setCompactSerialization(token);
             String algorithm = signature.getAlgorithmHeaderValue();
             Object id = signature.getHeaders().getObjectHeaderValue("kid");
-            // Messages and logs quote the algorithm, so it must not be arbitrary text.
+            // Accept only short alphanumeric algorithm names, because the name is quoted in error messages and logs.
             return algorithm != null && algorithm.matches("[A-Za-z0-9]{1,12}")
                     ? new Header(algorithm, id == null ? null : id.toString())
                     : null;
@@ -146,7 +149,7 @@ final class TokenVerifier {
         try {
             JwtClaims claims = new JwtConsumerBuilder()
                     .setVerificationKey(key)
-                    .setRelaxVerificationKeyValidation() // Operators may use short secrets.
+                    .setRelaxVerificationKeyValidation() // Do not enforce a minimum length for shared secrets.
                     .setJwsAlgorithmConstraints(new AlgorithmConstraints(ConstraintType.PERMIT, header.algorithm()))
                     .setExpectedIssuer(settings.issuer())
                     .setSkipDefaultAudienceValidation()
