@@ -87,8 +87,8 @@ public interface RemoteDomains {
     void receive(NodeId from, ByteBuf frame, boolean senderLost);
 
     /**
-     * Handles a federation frame that this node sent to another node and that the cluster's message bus returned as
-     * undelivered. The frame must not be retained.
+     * Handles a federation frame that this node sent to another node and that the cluster's message bus has returned,
+     * because it may not have been delivered. The frame must not be retained.
      */
     void returned(ByteBuf frame);
 }

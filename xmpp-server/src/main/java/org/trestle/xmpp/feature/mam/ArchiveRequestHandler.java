@@ -39,8 +39,8 @@ import org.trestle.xmpp.stanza.StanzaErrorException;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * Answers an account's requests for its archive and its preferences. Each node runs one read per account at a time, and
- * stops reading from a client that has many requests waiting.
+ * Answers an account's requests for its archive and its archiving preferences. Each node runs one archive query per
+ * account at a time. If a client has many queries waiting, the node pauses reading from its connection.
  */
 final class ArchiveRequestHandler implements StoredMessages.Archives {
     /** Handles a request from a session whose account has an archive. */
@@ -96,7 +96,8 @@ final class ArchiveRequestHandler implements StoredMessages.Archives {
         ArchiveQuery query = parsed.query();
         queries.increment();
         if (parsed.index() == 0 && isCatchUp(query)) {
-            // This is done at once, because clients send their initial presence without waiting for the results.
+            // Discard the offline copies before the query runs. Clients send their initial presence without waiting for
+            // the results, and would otherwise receive these messages twice.
             discardOfflineCopies(account, (id, time) -> time.toEpochMilli() >= query.start());
         }
         read(
@@ -130,7 +131,10 @@ final class ArchiveRequestHandler implements StoredMessages.Archives {
         }
     }
 
-    /** Returns null for a record that this release cannot read, so that it does not block the rest of the archive. */
+    /**
+     * Decodes an archived message. Returns null if this release cannot read the record, so that one such record does
+     * not make the whole query fail.
+     */
     private static @Nullable Message decode(ArchiveRecord record) {
         try {
             return ArchivePayload.decode(record.payload());
@@ -147,7 +151,10 @@ final class ArchiveRequestHandler implements StoredMessages.Archives {
                         .thenApply(metadata -> List.of(request.iq().result(metadata))));
     }
 
-    /** Runs a read after the account's earlier ones, and sends its stanzas, of which the last is the IQ result. */
+    /**
+     * Runs an archive read after the account's earlier reads have finished, and sends the resulting stanzas to the
+     * session. The last of these stanzas is the IQ result.
+     */
     private void read(IqRequest request, ClientSession session, Supplier<CompletionStage<List<Stanza>>> read) {
         CompletionStage<Void> answered = reads.submit(session.address().bareJid(), () -> {
             CompletableFuture<Void> sent = new CompletableFuture<>();
@@ -168,13 +175,14 @@ final class ArchiveRequestHandler implements StoredMessages.Archives {
         });
         session.deferAckUntil(answered);
         if (request.iq().type() == Iq.Type.GET) {
-            session.pending(request.iq(), answered); // The dispatcher does this for requests of type set.
+            session.pending(request.iq(), answered); // IqDispatcher already counts set requests as pending.
         }
     }
 
     private static void send(IqRequest request, ClientSession session, List<Stanza> stanzas) {
         for (Stanza result : stanzas.subList(0, stanzas.size() - 1)) {
-            // Results are flagged as copies, so that they are not rerouted if the session ends.
+            // Mark each result as a copy, so that it is not rerouted to another resource if the session ends before
+            // receiving it.
             session.deliver(result, null, true, null, StanzaOrigin.none());
         }
         request.reply().accept(stanzas.get(stanzas.size() - 1));

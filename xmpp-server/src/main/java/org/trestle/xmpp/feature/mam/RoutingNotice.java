@@ -4,10 +4,11 @@ import java.nio.ByteBuffer;
 import org.trestle.cluster.budget.Priority;
 
 /**
- * What the nodes need, besides the record, to deliver an archived message. It is the first operation of the message's
- * command, and is not stored.
+ * The routing information that each node needs to deliver an archived message from the replicated log. It is the first
+ * operation in the message's log command, and is not stored in the archive.
  *
- * @param submitter identifies the process that submitted the message, so that it ignores entries from before a restart
+ * @param submitter identifies the server process that submitted the message, so that a restarted node does not treat
+ *     older entries as its own
  * @param recipient whether the recipient archives the message, and gets it from the log
  * @param sender whether the sender archives the message
  * @param sentCarbons whether the sender is a client of this server

@@ -116,7 +116,7 @@ public final class MucFeature implements Feature {
 
             @Override
             public boolean federates(String domain) {
-                return !store.hasRules(domain); // Meetings are not open to other servers.
+                return !store.hasRules(domain); // Jitsi meeting rooms do not federate.
             }
 
             @Override
@@ -150,8 +150,8 @@ public final class MucFeature implements Feature {
     }
 
     /**
-     * Returns the newest sequence number of the session in any of its rooms. Sequence numbers wrap around, so they are
-     * compared by subtraction.
+     * Returns the sequence number of the session's most recent message in any of its rooms, or 0 if there is none.
+     * Sequence numbers wrap around, so they are compared by subtraction.
      */
     private static int lastNumber(RoomStore store, String session) {
         return store.roomsOf(session).stream()

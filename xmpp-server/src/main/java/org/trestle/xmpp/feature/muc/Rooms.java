@@ -46,12 +46,15 @@ public final class Rooms {
     private static final int MAX_ATTEMPTS = 20;
     private static final Duration RETRY_DELAY = Duration.ofSeconds(3);
 
-    /** The outcome of a change that a service makes. */
+    /** The outcome of a change that another feature commits through {@link Rooms#commit(Change)}. */
     public enum Result {
         APPLIED,
         /** A concurrent change was committed first, so the caller must compute its change again. */
         CONFLICT,
-        /** The change was refused, because the room or its memory pool has reached its limit. */
+        /**
+         * The change was refused, because it would exceed the memory limit of the room or a memory limit that the room
+         * shares with other rooms.
+         */
         REFUSED
     }
 
@@ -78,8 +81,8 @@ public final class Rooms {
     }
 
     /**
-     * Sets the function that returns the rules of a domain. It returns null for a domain on which no feature provides
-     * rooms.
+     * Sets the function that returns the special room rules for a domain, such as those of Jitsi meetings. The function
+     * returns null if no feature provides rooms on that domain.
      */
     public void rules(Function<String, @Nullable RoomRules> byDomain) {
         store.rules(byDomain);
@@ -93,13 +96,16 @@ public final class Rooms {
         extensions.add(extension);
     }
 
-    // Queries.
+    // Methods that read the state of rooms.
 
     public boolean exists(BareJid room) {
         return store.at(room).room() != null;
     }
 
-    /** Returns the primary session of each nickname in join order, or an empty list if the room does not exist. */
+    /**
+     * Returns one occupant per nickname, in join order, or an empty list if the room does not exist. If several
+     * sessions share a nickname, the one whose presence the others see is returned.
+     */
     public List<Occupant> occupants(BareJid room) {
         return store.at(room).primaryOccupants();
     }
@@ -158,7 +164,8 @@ public final class Rooms {
         return known == null ? null : known.identity();
     }
 
-    // Actions of the service. Each completes when this node has applied it, with false if the room does not exist.
+    // Methods that change a room on behalf of the room service. Each returned stage completes when this node has
+    // applied the change. Its result is false if the room does not exist.
 
     /** Broadcasts a groupchat message from the room itself. */
     public CompletionStage<Boolean> broadcast(BareJid room, Element... content) {
@@ -229,8 +236,9 @@ public final class Rooms {
     }
 
     /**
-     * Destroys a room when no requester could be told of a failure. A failed commit raises an alarm and is retried, but a later room
-     * at the same address is left alone. May be called on the thread that applies the log.
+     * Destroys a room without reporting the result to the caller. If the commit fails, an alarm is raised and the
+     * commit is retried. A retry never destroys a newer room that has since been created at the same address. May be
+     * called on the thread that applies the log.
      */
     public void destroyInBackground(BareJid room, String reason) {
         String identity = identity(room);
@@ -251,7 +259,7 @@ public final class Rooms {
         });
     }
 
-    /** Adds the destruction of a room to a larger change. */
+    /** Adds the writes that destroy a room to {@code change}, which the caller commits. */
     public void destroy(Change.Builder change, BareJid room, @Nullable String reason, @Nullable BareJid alternate) {
         LiveRoom live = store.at(room);
         Room known = live.room();
@@ -297,8 +305,8 @@ public final class Rooms {
     }
 
     /**
-     * Commits a change to tables whose names start with {@link #TABLE_PREFIX}. Its memory is admitted with the priority
-     * of an anonymous user, because any participant may have caused it.
+     * Commits a change to tables whose names start with {@link #TABLE_PREFIX}. The memory limits for anonymous users
+     * apply to the change, because any participant may have caused it.
      */
     public CompletionStage<Result> commit(Change change) {
         try {

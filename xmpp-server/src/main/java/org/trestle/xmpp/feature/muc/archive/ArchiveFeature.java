@@ -22,16 +22,20 @@ import org.trestle.xmpp.stanza.StanzaErrorException;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * Message Archive Management (XEP-0313) for rooms. A room that is archived in the store is read through
- * {@link StoredRoomArchive}. In any other room, such as a meeting, the discussion history serves as the archive.
+ * Message Archive Management (XEP-0313) for rooms. A room whose messages are kept in the persistent archive store is
+ * read through {@link StoredRoomArchive}. For any other room, such as a Jitsi meeting, queries are answered from the
+ * discussion history.
  */
 public final class ArchiveFeature implements Feature, RoomExtension {
     static final String NAMESPACE = ArchiveRequest.NAMESPACE;
 
-    /** A page is written at once, so it must fit into the session's buffer of unacknowledged stanzas. */
+    /**
+     * The maximum size of one page of results. All results of a page are sent at once, so they must fit into the
+     * session's buffer of unacknowledged stanzas.
+     */
     private static final int MAX_PAGE_BYTES = 512 << 10;
 
-    /** The query ID is limited because every result repeats it. */
+    /** The maximum length of a query ID. It is limited because every result message repeats the ID. */
     private static final int MAX_QUERY_ID_CHARS = 1024;
 
     private final MucFeature muc;

@@ -24,9 +24,15 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaErrorException;
 
-/** The archive of one room in the store, as one reader may see it. */
+/**
+ * Answers one requester's queries for a room's persistent archive, and returns only the data that this requester may
+ * see.
+ */
 final class StoredRoomArchive {
-    /** A filter by real JID reads at most this many pages without a match, because the store indexes occupant JIDs. */
+    /**
+     * A query that filters by real JID fails after scanning this many pages without a match. Such a query must scan,
+     * because the store indexes messages only by occupant JID.
+     */
     private static final int MAX_SCANNED_PAGES = 20;
 
     private final RoomQuery query;
@@ -66,7 +72,8 @@ final class StoredRoomArchive {
     }
 
     /**
-     * Reads the messages that a user has sent, as far as the reader may see the real JIDs.
+     * Scans the archive for the messages of one real JID. A message matches only if the reader may see its sender's
+     * real JID.
      *
      * @param position the last record of the previous page, in the direction of paging
      */
@@ -111,7 +118,10 @@ final class StoredRoomArchive {
         return message == null ? null : message.message();
     }
 
-    /** Returns null for a record that this release cannot read, so that it does not block the rest of the archive. */
+    /**
+     * Decodes an archived message. Returns null if this release cannot read the record, so that one such record does
+     * not make the whole query fail.
+     */
     private @Nullable ArchivedMessage decode(ArchiveRecord record) {
         try {
             return RoomHistory.archived(

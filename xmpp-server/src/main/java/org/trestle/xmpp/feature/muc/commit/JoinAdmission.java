@@ -21,21 +21,27 @@ import org.trestle.cluster.budget.Resource;
 import org.trestle.xmpp.jid.BareJid;
 
 /**
- * Bounds the room joins that a node processes at a time. A join makes the room exchange presence with every occupant, so it is
- * weighted by the size of the room. The excess waits in one queue per room. Rooms take turns and no room gets more than half of the
- * capacity, so a crowd does not delay a small meeting. Thread-safe.
+ * Limits how many room joins a node processes at the same time. A join exchanges presence with every occupant, so its
+ * cost is weighted by the size of the room. Joins beyond the node's capacity wait in one queue per room. The queues are
+ * served in turn and no room gets more than half of the capacity, so a rush into one large room does not delay a small
+ * meeting. Thread-safe.
  */
 final class JoinAdmission {
-    /** A join that has waited longer is refused when its turn comes, because its client has probably given up. */
+    /**
+     * A join that has been queued for longer than this is refused when it reaches the head of the queue, because its
+     * client has probably given up.
+     */
     static final Duration MAX_WAIT = Duration.ofSeconds(60);
 
     /**
-     * The number of joins that may wait for one room. A node processes these well within {@link #MAX_WAIT}, and refuses
-     * further joins immediately.
+     * The maximum number of queued joins per room; further joins are refused immediately. A node can process this many
+     * joins well within {@link #MAX_WAIT}.
      */
     static final int MAX_WAITING_PER_ROOM = 1000;
 
-    /** The cost of a join apart from the presence of other occupants, in stanzas. */
+    /**
+     * The fixed cost of a join, measured in stanzas. The presence exchanged with the other occupants is added to it.
+     */
     private static final int BASE_STANZAS = 20;
 
     private static final int HEAP_BYTES_PER_STANZA = 256;
@@ -63,8 +69,8 @@ final class JoinAdmission {
     private final Map<BareJid, RoomJoins> rooms = new HashMap<>();
 
     /**
-     * The rooms that have waiting joins and use less than their half of the capacity, in the order in which they are
-     * served.
+     * The rooms whose queued joins may start next, in the order in which they are served. A room that already uses half
+     * of the node's join capacity is left out until one of its joins finishes.
      */
     private final Set<RoomJoins> ready = new LinkedHashSet<>();
 
@@ -95,7 +101,10 @@ final class JoinAdmission {
         final long bytes;
         final long since;
 
-        /** The capacity that the join occupies, in stanzas. It is zero until the join is admitted. */
+        /**
+         * The cost of the join in stanzas, which counts against the node's limit for concurrent joins. It is zero until
+         * the join is admitted.
+         */
         long weight;
 
         Join(long bytes, long since) {
@@ -105,10 +114,12 @@ final class JoinAdmission {
     }
 
     /**
-     * Requests a turn. The stage completes on any thread: with true when the join may start, or with false if it is refused.
+     * Queues a join. The returned stage completes, on any thread, with true when the join may start or with false if it
+     * is refused.
      *
      * @param footprint the heap that the request occupies
-     * @param finished must complete after the returned stage, when the join has been processed or refused
+     * @param finished the caller must complete this stage when the join has been processed or refused, and not before
+     *     the returned stage has completed
      */
     CompletionStage<Boolean> request(BareJid address, Priority priority, int footprint, CompletionStage<?> finished) {
         if (priority == Priority.RESERVED) {

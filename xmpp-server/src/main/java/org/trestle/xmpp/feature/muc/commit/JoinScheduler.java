@@ -17,13 +17,13 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /**
- * Decides when a join is attempted: after {@link JoinAdmission} has admitted it and, in a large room, together with
- * other joins.
+ * Decides when a room join is processed. Every join must first be admitted by {@link JoinAdmission}. In a large room,
+ * it is then delayed briefly so that it is committed together with other joins.
  */
 public final class JoinScheduler {
     /**
-     * All nodes commit the joins of a large room at the same instants, because each log entry wakes every node several
-     * times.
+     * The joins of a large room are committed at wall-clock multiples of this period, so that all nodes commit them at
+     * the same time. Batching them saves work, because each log entry wakes every node several times.
      */
     private static final int LARGE_ROOM_PERIOD_MILLIS = 100;
 
@@ -31,11 +31,15 @@ public final class JoinScheduler {
     private static final int HUGE_OCCUPANTS = 200;
 
     /**
-     * The longest time that the task which releases a join's capacity waits in the delivery queue for the next batch.
+     * The longest delay before a finished join stops counting against the limit for concurrent joins. The task that
+     * does this is queued behind the join's own presence broadcast.
      */
     private static final int RELEASE_MILLIS = 20;
 
-    /** A join that never finishes because of an internal error must not occupy capacity forever. */
+    /**
+     * After this time, a join stops counting against the limit for concurrent joins even if it has not finished. An
+     * internal error therefore cannot block other joins forever.
+     */
     private static final Duration MAX_DURATION = Duration.ofSeconds(30);
 
     private final RoomStore store;
@@ -56,9 +60,11 @@ public final class JoinScheduler {
     }
 
     /**
-     * Runs {@code attempt} or {@code refuse} on the sender's loop, on which this must be called.
+     * Queues a join, and later runs either {@code attempt} or {@code refuse} on the sender's event loop. Must be called
+     * on that loop.
      *
-     * @param completed completed by the attempt when the join has been committed or has failed, and by this method if there is no attempt
+     * @param completed completed when the join has been committed or has failed. {@code attempt} is responsible for
+     *     completing it; if {@code attempt} is never run, this method completes it
      */
     void schedule(
             BareJid room,
@@ -74,7 +80,7 @@ public final class JoinScheduler {
         Runnable unlessClosed = () -> {
             if (sender.isClosed()) {
                 completed.complete(
-                        null); // The sender has closed, so an occupant that joined now would never be removed.
+                        null); // Skip the join: the sender's session has ended, so its occupant would never be removed.
             } else {
                 attempt.run();
             }
@@ -113,8 +119,8 @@ public final class JoinScheduler {
             now.run();
             return;
         }
-        // The capacity is released only after the join's own presence broadcast has been written, so that a slow event
-        // loop slows down further joins.
+        // Keep counting this join against the limit for concurrent joins until its presence broadcast has been written.
+        // A slow event loop thereby slows down further joins.
         completed.thenRun(() -> deliveries.within(sender.loop(), RELEASE_MILLIS, () -> released.complete(null)));
         int period = live.occupants().size() < HUGE_OCCUPANTS ? LARGE_ROOM_PERIOD_MILLIS : HUGE_PERIOD_MILLIS;
         sender.loop().schedule(later, period - timers.now().toEpochMilli() % period, TimeUnit.MILLISECONDS);

@@ -15,14 +15,18 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /**
- * Limits the stanzas for rooms that wait on this node for a commit or for earlier stanzas of their sender. A sender with a
- * large backlog is first slowed down, and then refused. Thread-safe.
+ * Limits the memory of the stanzas to rooms that are queued on this node, either for their commit or behind earlier
+ * stanzas of the same sender. When a sender's backlog grows, reading from the sender is paused first, and then its
+ * stanzas are refused. Thread-safe.
  */
 public final class RoomBacklog {
     private static final int HEAP_PERCENT = 3;
     private static final int STANZA_OVERHEAD_BYTES = 512;
 
-    /** A sender whose backlog stays within this size is always served, regardless of the other senders. */
+    /**
+     * A stanza is always accepted if its sender's queued stanzas stay within this size, even if other senders have used
+     * up the node's budget.
+     */
     private static final int GUARANTEED_SENDER_BYTES = 8 << 10;
 
     private static final int GUARANTEED_LEAVING_BYTES = 64 << 10;
@@ -62,8 +66,8 @@ public final class RoomBacklog {
         }
         if (stanza instanceof Presence presence && presence.type() == Presence.Type.UNAVAILABLE) {
             // A client would not notice that its request to leave a room was refused, so unavailable presence may also
-            // use the part of the budget that is reserved for the highest priority. If even that is full and the sender
-            // has a large backlog, its session is ended, which removes it from all rooms.
+            // use the memory that is reserved for the highest priority. If that memory is used up too and the sender
+            // has a large backlog, end the sender's session, which removes it from all rooms.
             if (budget.admits(weight, Priority.RESERVED)
                     || waiting <= GUARANTEED_LEAVING_BYTES
                     || sender.priority() == Priority.RESERVED) {
@@ -76,7 +80,10 @@ public final class RoomBacklog {
                 Condition.RESOURCE_CONSTRAINT, "too many requests for rooms are waiting; try again later");
     }
 
-    /** Charges a stanza until {@code done} completes, and defers its acknowledgement until then. Runs on the sender's loop. */
+    /**
+     * Counts a stanza against the backlog limits, and defers its acknowledgement, until {@code done} completes. Runs on
+     * the sender's event loop.
+     */
     void track(Stanza stanza, Endpoint sender, CompletionStage<?> done) {
         sender.deferAckUntil(done);
         long weight = weight(stanza);

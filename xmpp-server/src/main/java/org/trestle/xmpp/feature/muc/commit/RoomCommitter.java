@@ -31,12 +31,15 @@ public final class RoomCommitter {
     /** A request is refused after this many consecutive conflicts. */
     private static final int MAX_ATTEMPTS = 20;
 
-    /** Senders get backpressure while this node has more than this many uncommitted messages. */
+    /**
+     * Reading from a sender is paused if its message arrives while this node has more than this many uncommitted room
+     * messages.
+     */
     private static final int MAX_IN_FLIGHT_MESSAGES = 500;
 
     /**
-     * The milliseconds between two batches of messages. A large room uses {@link #LARGE_ROOM_PERIOD_MILLIS}: each
-     * batch costs one write per occupant, so fewer batches save many writes.
+     * The milliseconds between two batches of message commits. A large room uses the longer
+     * {@link #LARGE_ROOM_PERIOD_MILLIS}, because each batch costs one socket write per occupant.
      */
     private static final int BATCH_PERIOD_MILLIS = 3;
 
@@ -67,7 +70,7 @@ public final class RoomCommitter {
         this.batcher = batcher;
     }
 
-    /** Refuses a stanza if too many are waiting already. */
+    /** Throws if the stanza does not fit into this node's backlog of room requests. */
     public void admit(Stanza stanza, Endpoint sender) throws RoomException {
         backlog.admit(stanza, sender);
     }
@@ -77,7 +80,7 @@ public final class RoomCommitter {
         enqueue(stanza, sender, decision, done, this::attemptNow);
     }
 
-    /** Like {@link #change}, for a request to join a room, which must be admitted first. */
+    /** Like {@link #change}, for a request to join a room. The join also waits until {@code joins} lets it start. */
     public void join(Stanza stanza, Endpoint sender, BareJid room, JoinScheduler joins, Decision decision) {
         enqueue(
                 stanza,
@@ -94,8 +97,9 @@ public final class RoomCommitter {
     }
 
     /**
-     * Like {@link #change}, for changes that affect other users. The change is computed after this node has caught up
-     * with joins through other nodes, and {@code done} runs when every reachable node has applied it.
+     * Like {@link #change}, for a change that affects other users. This node first catches up with the log, so that the
+     * change takes into account occupants who have just joined through other nodes. {@code done} runs when every
+     * reachable node has applied the change.
      */
     public void changeForAll(Stanza stanza, Endpoint sender, Decision decision, Runnable done) {
         Runnable awaitAllNodes =
@@ -234,12 +238,15 @@ public final class RoomCommitter {
         }
     }
 
-    /** A part of the handling of a stanza that commits nothing. */
+    /** The handling of a stanza that does not change the room, and therefore needs no commit. */
     public interface Step {
         void run() throws RoomException;
     }
 
-    /** Runs a step immediately, or after the sender's pending requests, on which it may depend. */
+    /**
+     * Runs {@code step} once the sender's earlier room requests have finished, because it may depend on their results.
+     * If none are pending, it runs immediately.
+     */
     public void inOrder(Stanza stanza, Endpoint sender, Step step) throws RoomException {
         if (!pendingBySender.containsKey(sender.id())) {
             step.run();

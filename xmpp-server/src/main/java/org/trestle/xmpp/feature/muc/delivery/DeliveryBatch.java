@@ -12,9 +12,9 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
- * A batch of consecutive events for the same recipients on one event loop. All events are written to one recipient
- * before the next, while its connection is in the CPU cache. Filled on the thread that applies the log, and then run on
- * the event loop.
+ * A batch of consecutive room events for the same recipients on one event loop. All events are written to one recipient
+ * before moving on to the next recipient, which keeps each connection's data in the CPU cache. The batch is filled on
+ * the thread that applies the log, and then run on the event loop.
  */
 final class DeliveryBatch implements Runnable {
     record Recipient(Occupant occupant, Endpoint endpoint) {}
@@ -22,8 +22,8 @@ final class DeliveryBatch implements Runnable {
     /**
      * One room event in the batch.
      *
-     * @param stanzas one stanza per recipient, with null for a recipient that gets none; or a single stanza for all
-     *     recipients
+     * @param stanzas either a single stanza for all recipients, or one element per recipient, which is null if that
+     *     recipient gets nothing
      */
     private record Event(
             @Nullable Stanza[] stanzas,
@@ -55,7 +55,8 @@ final class DeliveryBatch implements Runnable {
     }
 
     /**
-     * Adds the recipient's address. This is done on the recipient's loop, because objects built on another core cause
+     * Returns the stanza with the occupant's real JID as its {@code to} address, if it is a message without one. For
+     * local recipients this runs on the recipient's event loop, because an object that was built on another core causes
      * cache misses.
      */
     static @Nullable Stanza addressed(@Nullable Stanza stanza, Occupant occupant) {
@@ -78,7 +79,7 @@ final class DeliveryBatch implements Runnable {
                 }
             }
             if (events.size() >= RoomBatcher.FULL_BATCH_TASKS) {
-                recipient.stream().flush(); // Flushing now frees the output buffer for the next recipient.
+                recipient.stream().flush(); // Flush now, so that the next recipient can reuse the buffer memory.
             }
         }
     }

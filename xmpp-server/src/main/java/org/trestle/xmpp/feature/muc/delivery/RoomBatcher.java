@@ -15,21 +15,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Batches event loop tasks that are cheaper together: several messages share one log entry, and one system call per
- * recipient. Each loop has one FIFO queue. A task does not wait if the queue has been idle, or if enough tasks for a
- * batch are queued.
+ * Runs room tasks on event loops in batches. Batching lets several messages share one log entry when they are
+ * committed, and one system call per recipient when they are delivered. Each event loop has one FIFO queue. A batch
+ * runs without delay if the queue has been idle, or if it already holds enough tasks.
  */
 public final class RoomBatcher {
     private static final Logger LOG = LoggerFactory.getLogger(RoomBatcher.class);
 
     private static final long LONG_AGO_NANOS = TimeUnit.HOURS.toNanos(1);
 
-    /** After this time the remaining tasks are scheduled again, so that the loop reads and writes its connections in between. */
+    /**
+     * The longest time that a batch runs without interruption. Its remaining tasks are then rescheduled, so that the
+     * event loop can read and write its connections in between.
+     */
     private static final long TIME_SLICE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
     /**
-     * This many tasks amortize the cost of a batch. Waiting for more would save little, and would slow down a sender
-     * that waits for its own message to be reflected.
+     * A batch runs without further delay once it has this many tasks. Waiting for more would save little, and would
+     * slow down a sender that waits for the room to echo its own message.
      */
     static final int FULL_BATCH_TASKS = 8;
 
@@ -48,7 +51,7 @@ public final class RoomBatcher {
         add(loop, task, 1);
     }
 
-    /** Appends a task that counts as {@code count} tasks. */
+    /** Appends a task that counts as {@code count} tasks towards {@link #FULL_BATCH_TASKS}. */
     void add(EventLoop loop, Runnable task, int count) {
         LoopQueue queue = queue(loop);
         queue.waiting.add(task);
@@ -56,9 +59,8 @@ public final class RoomBatcher {
     }
 
     /**
-     * Schedules a batch. It runs immediately, unless one has just run and few tasks are queued.
-     *
-     * @param period the milliseconds between two batches
+     * Schedules the loop's queued tasks to run as a batch. The batch runs immediately if it is full, and otherwise no
+     * earlier than {@code period} milliseconds after the previous batch.
      */
     public void schedule(EventLoop loop, int period) {
         queue(loop).schedule(TimeUnit.MILLISECONDS.toNanos(period));
@@ -133,7 +135,7 @@ public final class RoomBatcher {
                     loop.execute(task);
                 }
             } catch (RejectedExecutionException stopped) {
-                // The node is shutting down, and these streams close with it.
+                // The node is shutting down and the event loop's streams are being closed, so the task is not needed.
             }
         }
 

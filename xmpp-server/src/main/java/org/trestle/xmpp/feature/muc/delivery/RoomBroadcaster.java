@@ -73,7 +73,10 @@ public final class RoomBroadcaster {
         }
     }
 
-    /** Called after a batch of log entries has been applied, so that each event loop is woken only once for it. */
+    /**
+     * Passes the queued stanzas to the event loops. Called once after a batch of log entries has been applied, so that
+     * each event loop is woken only once per batch.
+     */
     public void settled() {
         delivery.settled();
     }
@@ -104,7 +107,7 @@ public final class RoomBroadcaster {
         }
     }
 
-    // Messages.
+    // Handlers of message events.
 
     private void groupMessage(LiveRoom live, GroupMessage groupMessage, Row row, int number, String archiveId) {
         if (!live.recordMessage(groupMessage, number)) {
@@ -114,7 +117,8 @@ public final class RoomBroadcaster {
         }
         Occupant occupant = groupMessage.nick().isEmpty() ? null : live.occupantOf(groupMessage.session());
         boolean permitted = groupMessage.nick().isEmpty() || groupMessage.mayBeSentBy(occupant);
-        // A history row that was restored from a backup has no session.
+        // Remove a message that its sender was not permitted to send from the archive. A history row without a session
+        // was restored from a backup, and stays in the archive.
         if (!permitted
                 && store.rejectedMessages().hideIfCertain(live, row, groupMessage)
                 && !groupMessage.session().isEmpty()) {
@@ -158,7 +162,7 @@ public final class RoomBroadcaster {
         return text.isEmpty() ? null : text;
     }
 
-    // Presence.
+    // Handlers of presence events.
 
     /**
      * Sends a joining occupant the presence of the others, its self-presence, the history and the subject, in that
@@ -169,7 +173,7 @@ public final class RoomBroadcaster {
         Occupant occupant = live.occupantOf(joined.session());
         Room room = live.room();
         if (occupant == null || room == null) {
-            return; // The room has ended in the meantime.
+            return; // The room or the occupant no longer exists.
         }
         RoomRules rules = store.rules(live);
         List<Integer> codes = new ArrayList<>(joined.codes());
@@ -273,7 +277,7 @@ public final class RoomBroadcaster {
                         Payload.of(subject.content()));
     }
 
-    /** Returns the presence of an existing occupant for a joining one. */
+    /** Returns the presence of an existing occupant as it is sent to a joining occupant. */
     private static Presence existingPresence(LiveRoom live, Room room, Occupant occupant, Occupant by) {
         OccupantPresenceCache.CachedPresence cachedPresence = live.presenceCache()
                 .of(occupant, room.affiliation(occupant.jid()), each -> cachedPresence(live, room, each));

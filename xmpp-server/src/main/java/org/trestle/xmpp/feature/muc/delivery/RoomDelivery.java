@@ -26,12 +26,16 @@ import org.trestle.xmpp.stanza.Stanza;
  */
 final class RoomDelivery {
     /**
-     * Each stanza is numbered within its log entry (see {@code LogPosition}). Each event of the entry gets a range of
-     * this many numbers, which is enough for all stanzas that one event sends to one recipient.
+     * The size of the range of position numbers that each event of a log entry gets. A stanza is identified by its
+     * position within its log entry (see {@code LogPosition}). The range is large enough for all stanzas that one event
+     * sends to one recipient.
      */
     private static final int POSITIONS_PER_EVENT = 1 << 16;
 
-    /** With at least this many recipients on one loop, it pays to wait for the next message and write both together. */
+    /**
+     * If a message has at least this many recipients on one event loop, its delivery may wait for the next message, so
+     * that both are sent in one write per recipient.
+     */
     private static final int MIN_BATCHED_RECIPIENTS = 8;
 
     /**
@@ -40,10 +44,16 @@ final class RoomDelivery {
      */
     private static final int BATCH_PERIOD_MILLIS = 15;
 
-    /** Joins of a large room arrive in bursts, so their presence waits this long and is delivered in one batch. */
+    /**
+     * The presence stanzas of a join in a large room wait up to this long before delivery. Such joins arrive in bursts,
+     * so the wait lets several of them be delivered in one batch.
+     */
     private static final int JOIN_BATCH_MILLIS = 20;
 
-    /** The maximum number of events in one {@link DeliveryBatch}, because other work on the loop waits for it. */
+    /**
+     * The maximum number of events in one {@link DeliveryBatch}. A batch runs as a single task, so this bounds how long
+     * it blocks its event loop.
+     */
     private static final int MAX_BATCH_EVENTS = 32;
 
     /**
@@ -63,14 +73,20 @@ final class RoomDelivery {
         }
     }
 
-    /** How long a write may be delayed. It always follows the writes of earlier events. */
+    /**
+     * How long the delivery of an event's stanzas may be delayed for batching. The stanzas are always written after
+     * those of earlier events.
+     */
     enum Urgency {
         NOW,
-        /** Batched with the rest of the log entry. */
+        /** The stanzas are delivered together with those of the other events in the same log entry. */
         WITH_ENTRY,
-        /** Batched with the rest of the log entry, and with the next entries if there are many recipients. */
+        /**
+         * The stanzas are delivered together with those of the same log entry and, if there are many recipients, of the
+         * following entries.
+         */
         SOON,
-        /** Batched with the next joins. */
+        /** The stanzas may wait briefly, so that they are delivered together with those of the following joins. */
         WITH_OTHERS
     }
 
@@ -89,12 +105,13 @@ final class RoomDelivery {
     private final RouteHooks hooks;
     private final RoomBatcher batcher;
 
-    /** The loops that have stanzas queued from the current log entry and have not been scheduled yet. */
+    /** The event loops that have batched room stanzas queued, but whose batch has not been scheduled to run yet. */
     private final Set<EventLoop> waiting = new HashSet<>();
 
     /**
-     * The loops that have presence updates or messages of small rooms queued from the current log entry. They are woken at the end of the
-     * entry, so that its stanzas share one frame to the standby and one write per recipient.
+     * The event loops for which the current log entry has queued presence updates, or messages of small rooms. These
+     * loops are woken only after the whole entry has been applied. All stanzas of the entry then need just one write
+     * per recipient and one replication frame to the standby node.
      */
     private final Set<EventLoop> due = new HashSet<>();
 
@@ -103,13 +120,13 @@ final class RoomDelivery {
 
     private int position;
 
-    /** The real address of the occupant who has caused the current event; null if the room has. */
+    /** The real JID of the occupant who caused the current event, or null if the room itself caused it. */
     private @Nullable Jid author;
 
     /** The recipients of the previous event, which are cached for the next one. */
     private @Nullable Audience last;
 
-    /** For each event loop, the batch for the cached recipients that can still accept events. */
+    /** The open batch of each event loop. Further events are added to it as long as they have the same recipients. */
     private final Map<EventLoop, DeliveryBatch> batches = new LinkedHashMap<>();
 
     RoomDelivery(Endpoints endpoints, RouteHooks hooks, RoomBatcher batcher) {
@@ -130,7 +147,7 @@ final class RoomDelivery {
         author = null;
     }
 
-    /** Names the occupant who has caused the current event; see {@link Endpoint#deliverFromLog}. */
+    /** Sets the occupant who caused the current event; see {@link Endpoint#deliverFromLog}. */
     void author(@Nullable Occupant occupant) {
         author = occupant == null ? null : occupant.jid();
     }
@@ -199,7 +216,11 @@ final class RoomDelivery {
         return endpoints.get(occupant.session()) != null || isReplicatedHere(occupant);
     }
 
-    /** Every node builds the stanzas for the occupants of other servers, because any node may take over their link. */
+    /**
+     * Returns whether this node must keep a backup copy of the occupant's stanzas. This is true if it holds a replica
+     * of the occupant's session. It is also true for every user of another server, because any node may take over the
+     * server-to-server connection.
+     */
     private boolean isReplicatedHere(Occupant occupant) {
         return RemoteDomains.isRemoteSession(occupant.session())
                 || endpoints.replicas().hasReplica(occupant.session());

@@ -22,9 +22,9 @@ import org.trestle.xmpp.jid.BareJid;
  * Removes the affiliations and reserved nicknames of deleted accounts and call bridges from all rooms. Bans remain, so
  * that a user cannot escape a ban by deleting the account and registering it again.
  *
- * <p>Callers pass a predicate that tests whether a bare JID has been deleted. It is evaluated again after each row has
- * been read, and each write is conditional on that row, so a slow cleanup cannot remove what has been granted to a new
- * account with the same name.
+ * <p>A new account with the same name may be created while the cleanup runs, and must keep what it is granted. The
+ * caller's predicate, which tests whether a bare JID has been deleted, is therefore evaluated again after each row is
+ * read, and each write succeeds only if that row is unchanged.
  */
 public record AffiliationCleaner(Tables tables, Executor executor) {
     /**
@@ -36,8 +36,8 @@ public record AffiliationCleaner(Tables tables, Executor executor) {
     }
 
     /**
-     * Like {@link #removeDeleted}, for accounts that were deleted at an unknown time in the past. It makes no room
-     * temporary, because the rooms may have been in use since then.
+     * Like {@link #removeDeleted}, for accounts that were deleted at an unknown time in the past. Unlike that method,
+     * it never makes a persistent room temporary, because the room may have been in use since the deletion.
      */
     public CompletionStage<Void> removeOrphaned(Predicate<String> orphaned) {
         return clean(orphaned, false);
@@ -70,9 +70,9 @@ public record AffiliationCleaner(Tables tables, Executor executor) {
     }
 
     /**
-     * Records the room itself as its creator, so that its memory counts against no account. A new account with the
-     * deleted name is then not charged for the room, and {@link RoomCleanup} does not mistake it for one that an
-     * anonymous user has left behind.
+     * Replaces the deleted creator of a room with the room's own JID, so that the room's memory counts against no
+     * account's quota. A new account with the same name is then not charged for the room. It also keeps
+     * {@link RoomCleanup} from treating the room as one that an anonymous user created.
      */
     private CompletionStage<Void> chargeToItself(String address) {
         Change.Builder change = Change.of();
@@ -103,8 +103,9 @@ public record AffiliationCleaner(Tables tables, Executor executor) {
         if (room.equals(before) || room.affiliations().containsValue(Affiliation.OWNER)) {
             return room;
         }
-        // Administrators already see real JIDs and manage the members, so promoting one discloses little. Members, who
-        // may have registered themselves, are never promoted.
+        // The room has lost its last owner, so promote an administrator. This discloses little, because administrators
+        // already see real JIDs and manage the members. A member is never promoted, because members may have registered
+        // themselves.
         for (Map.Entry<String, Affiliation> each : room.affiliations().entrySet()) {
             if (each.getValue() == Affiliation.ADMIN) {
                 return room.with(each.getKey(), Affiliation.OWNER);

@@ -18,8 +18,9 @@ import org.trestle.xmpp.feature.muc.store.RoomStore;
 import org.trestle.xmpp.jid.BareJid;
 
 /**
- * Deletes the archives of rooms that have ended, whatever ended them. Every node does so, so that no single failure
- * leaves an archive behind. The deletion follows after a delay, and so also covers messages that were in flight.
+ * Deletes the archives of rooms that no longer exist, regardless of how they ended. Every node performs the deletion,
+ * so that the failure of one node cannot leave an archive behind. The deletion is delayed, so that it also removes
+ * messages that were in flight when the room ended.
  */
 public final class RoomArchiveCleaner {
     private static final Duration DELAY = Duration.ofSeconds(1);
@@ -56,7 +57,8 @@ public final class RoomArchiveCleaner {
         }
         Room previous = Room.decode(before);
         Room current = after == null ? null : rooms.at(address).room();
-        // A rollback can replace a room with an earlier one at the same address.
+        // The room has ended if its row is gone or now has a different salt. The salt changes when a rollback to a
+        // backup replaces the room with an earlier room at the same address.
         if (current == null || !current.salt().equals(previous.salt())) {
             rooms.archive().forgetImport(address);
             ended.add(RoomArchive.nameOf(before.key(), previous));
@@ -71,7 +73,8 @@ public final class RoomArchiveCleaner {
     }
 
     private void delete() {
-        // A node that is not serving may be replaying the end of a room that has been restored since.
+        // Postpone the deletion while this node is out of service. It may be replaying old log entries, in which a room
+        // ended that has since been restored.
         if (!services.cluster().serving()) {
             next(DELAY);
             return;

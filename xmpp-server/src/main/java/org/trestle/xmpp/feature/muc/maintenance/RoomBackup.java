@@ -24,8 +24,8 @@ import org.trestle.xmpp.feature.muc.store.RoomStore;
 import org.trestle.xmpp.feature.muc.store.RoomUpdate;
 
 /**
- * The rooms in a backup. Only persistent rooms are saved and restored. Temporary rooms, meetings, occupants, and the
- * subject and history of a room that still exists are live state, which a rollback leaves unchanged.
+ * Saves rooms in a backup and restores them. Only persistent rooms are included. A rollback to a backup does not change
+ * live state: temporary rooms, meetings, occupants, and the subject and history of a room that still exists.
  */
 public final class RoomBackup {
     /** The table with one row for each room. */
@@ -35,10 +35,11 @@ public final class RoomBackup {
     private final Map<String, List<Row>> savedDetails = new HashMap<>();
 
     /**
-     * What a rollback has to write.
+     * The writes that roll the rooms back to a backup.
      *
      * @param writes unconditional writes, in order
-     * @param occupiedRooms writes of the rows of rooms that have occupants; use {@link #restoreOccupied} for these
+     * @param occupiedRooms the writes for rooms that currently have occupants; apply these with
+     *     {@link #restoreOccupied}
      */
     public record Plan(List<Change.Op> writes, List<Change.Op> occupiedRooms) {}
 
@@ -99,7 +100,7 @@ public final class RoomBackup {
         }
     }
 
-    /** Compares the saved rooms with the current ones. */
+    /** Compares the rooms in the backup with the current ones, and returns the writes that restore the backup. */
     public Plan plan(TablesImage now) {
         Set<String> addresses = persistentRooms(now);
         addresses.addAll(savedRooms.keySet());
@@ -171,8 +172,8 @@ public final class RoomBackup {
     }
 
     /**
-     * Removes the sender's session from a history row. Nodes treat a written history row as a new message, but a
-     * message without a session is neither delivered nor bounced.
+     * Removes the sender's session from a history row that is being restored. Nodes treat every write of a history row
+     * as a new message. Without a session, the restored message is neither broadcast again nor bounced.
      */
     private static byte[] withoutSession(byte[] historyRow) {
         return HistoryEntry.decode(historyRow).withoutSession().encode();
@@ -193,8 +194,8 @@ public final class RoomBackup {
     }
 
     /**
-     * Rolls back one room of {@link Plan#occupiedRooms}. The resulting changes to its occupants are committed in the
-     * same log entry.
+     * Rolls back one room of {@link Plan#occupiedRooms}. The effects of the restored settings on the room's occupants
+     * are committed in the same log entry.
      */
     public CompletionStage<Void> restoreOccupied(Tables tables, String address) {
         return RoomUpdate.apply(tables, Runnable::run, address, current -> rolledBack(address, current));

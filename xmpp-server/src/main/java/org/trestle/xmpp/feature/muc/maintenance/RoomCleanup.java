@@ -33,9 +33,10 @@ import org.trestle.xmpp.feature.muc.store.RoomWriter;
 import org.trestle.xmpp.jid.BareJid;
 
 /**
- * Removes what rooms no longer need: empty temporary rooms, the remains of ended rooms, and everything that anonymous users
- * have left behind. It checks every address periodically, so it also repairs the state that an earlier release has left.
- * Every node runs it; its changes are conditional, so they take effect once. Thread-safe.
+ * Removes room data that is no longer needed: empty temporary rooms, leftover rows of destroyed rooms, and the
+ * affiliations and nicknames of anonymous users who have disconnected. It checks every room periodically, so it also
+ * cleans up after earlier releases. Every node runs the cleanup, but the writes are conditional, so each takes effect
+ * only once. Thread-safe.
  */
 public final class RoomCleanup implements AutoCloseable {
     private static final int MAX_ROOMS_PER_STEP = 100;
@@ -60,7 +61,10 @@ public final class RoomCleanup implements AutoCloseable {
     private final Set<String> queue = new LinkedHashSet<>();
 
     private boolean running;
-    /** The addresses whose last attempt has failed. The alarm lasts until all of them have succeeded. */
+    /**
+     * The addresses of the rooms whose last cleanup attempt failed. The cleanup alarm stays raised until this set is
+     * empty.
+     */
     private final Set<String> failed = new HashSet<>();
 
     private volatile boolean closed;
@@ -76,7 +80,10 @@ public final class RoomCleanup implements AutoCloseable {
         this.monitor = new TaskMonitor("room-cleanup", services.registry());
     }
 
-    /** Continues the removal of a room that was too large for one batch. Runs on the thread that applies the log. */
+    /**
+     * Schedules the deletion of a destroyed room's remaining rows, which are left if the room was too large to delete
+     * in one commit. Runs on the thread that applies the log.
+     */
     public void onEvents(LiveRoom live, Row events) {
         if (live.room() != null || tables.get(RoomStore.ROOMS, live.address().toString()) != null) {
             return;
@@ -87,8 +94,8 @@ public final class RoomCleanup implements AutoCloseable {
                 && !went.extraXml().isEmpty()) {
             live.destroyNotice(went.extraXml());
         }
-        // The node that ended the room also deletes its last event row. The delay lets that happen first, which usually
-        // leaves nothing to clean up.
+        // Delay the check, because the node that destroyed the room is about to delete the room's last event row
+        // itself. After that there is usually nothing left to clean up.
         enqueue(List.of(live.address().toString()), CONFLICT_DELAY);
     }
 
@@ -100,8 +107,7 @@ public final class RoomCleanup implements AutoCloseable {
         List<String> addresses = ledger.addresses();
         synchronized (lock) {
             addresses.addAll(
-                    failed); // Another node may have removed the rooms whose cleanup failed here; the alarm must end in
-            // that case too.
+                    failed); // Also recheck the rooms whose cleanup failed here. Another node may have removed them since, and the alarm must then be cleared.
             enqueue(addresses, Duration.ZERO);
         }
     }
@@ -130,7 +136,7 @@ public final class RoomCleanup implements AutoCloseable {
 
     private void step() {
         if (closed || !cluster.serving()) {
-            abandon(); // All addresses are checked when the node serves again.
+            abandon(); // All rooms are checked again once the node is back in service.
             return;
         }
         List<CompletableFuture<Duration>> attempts = new ArrayList<>();
@@ -165,7 +171,10 @@ public final class RoomCleanup implements AutoCloseable {
         }
     }
 
-    /** Submits the next change for an address and returns its size. The attempt completes with the delay of the next step. */
+    /**
+     * Submits the next cleanup change for a room, and returns the change's size in bytes. Adds a future to
+     * {@code attempts} that completes with the time to wait before the next cleanup step.
+     */
     private long attempt(String address, List<CompletableFuture<Duration>> attempts) {
         try {
             Change change = nextChange(address);
@@ -187,7 +196,7 @@ public final class RoomCleanup implements AutoCloseable {
                     .mapToLong(op -> (long) op.key().length() + op.value().length)
                     .sum();
         } catch (RuntimeException internalError) {
-            failed(address, internalError); // The next periodic pass tries again; the other rooms need not wait.
+            failed(address, internalError); // Continue with the other rooms. The next periodic pass retries this one.
             return 0;
         }
     }
@@ -220,7 +229,8 @@ public final class RoomCleanup implements AutoCloseable {
         ledger.review(address);
         Change.Builder change = Change.of();
         if (store.isAbandoned(live)) {
-            // A concurrent join rewrites the room's row, so only one of the two changes applies.
+            // Delete the empty room. This is safe against a concurrent join, which also writes the room's row, so only
+            // one of the two changes is applied.
             store.delete(change, live, room);
             store.publish(change, live, List.of());
             return change.build();

@@ -28,10 +28,10 @@ import org.trestle.xmpp.jid.BareJid;
  */
 public record RoomDirectory(Tables tables) {
     /**
-     * One room.
+     * The summary of one room in an operator's listing.
      *
-     * @param bytes what its rows occupy in the replicated state
-     * @param creator the user who is charged for it; null if there is none
+     * @param bytes the size of the room's rows in the replicated state
+     * @param creator the user whose quota the room counts against; null if there is none
      */
     public record Summary(
             String address,
@@ -90,8 +90,8 @@ public record RoomDirectory(Tables tables) {
     public record Page(List<Summary> rooms, int offset, int total) {}
 
     /**
-     * Returns one page of the rooms in the order of their addresses. It reads the rows of only these rooms; a filter
-     * additionally tests every address.
+     * Returns one page of the rooms, sorted by address. Only the rows of the rooms on this page are read, but a filter
+     * is applied to the addresses of all rooms.
      *
      * @param filter selects rooms by their address; null selects all
      */
@@ -165,10 +165,11 @@ public record RoomDirectory(Tables tables) {
     }
 
     /**
-     * Returns the next change that destroys a room, or null when nothing is left of it. The caller commits the changes one
-     * by one until it gets null; a refused change is simply computed again.
+     * Returns the next change in the stepwise destruction of a room, or null when no rows of the room remain. The
+     * caller commits each change and calls this method again, also if the commit was rejected.
      *
-     * @param identity from {@link #identity}; a new room at the same address is left alone
+     * @param identity the result of {@link #identity}, which keeps a newer room at the same address from being
+     *     destroyed
      */
     public @Nullable Change nextDestructionStep(BareJid jid, String identity, @Nullable String reason) {
         String address = jid.toString();

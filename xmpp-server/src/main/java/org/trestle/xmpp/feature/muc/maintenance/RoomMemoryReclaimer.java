@@ -33,13 +33,17 @@ import org.trestle.xmpp.feature.muc.store.RoomStore;
 import org.trestle.xmpp.feature.muc.store.RoomWriter;
 
 /**
- * Frees memory in a pool that is under pressure. It first drops the oldest messages of the rooms with the largest history.
- * If that is not enough, it removes the largest anonymous users and guests from their rooms. It never removes accounts,
- * ordinary participants of a meeting, or persistent rooms. Thread-safe.
+ * Frees memory when a {@link RoomPool}, the room memory for one class of users, is nearly full. It first drops the
+ * oldest messages of the rooms with the largest history. If that is not enough, it removes from their rooms the
+ * anonymous users and guests who use the most memory. It never removes registered users, meeting participants with
+ * ordinary memory usage, or persistent rooms. Thread-safe.
  */
 public final class RoomMemoryReclaimer {
     private static final Duration DELAY = Duration.ofMillis(200);
-    /** When a pass has found nothing to free, the next one waits longer, because each pass reads the whole pool. */
+    /**
+     * The delay after a pass that found nothing to free. It is longer than the normal delay, because each pass scans
+     * all rows of the memory pool.
+     */
     private static final Duration IDLE_DELAY = Duration.ofSeconds(2);
 
     private static final int HISTORY_TARGET_PERCENT = 60;
@@ -87,7 +91,8 @@ public final class RoomMemoryReclaimer {
     private void pass(RoomPool pool) {
         List<CompletableFuture<?>> commits = new ArrayList<>();
         try {
-            // The memory limit for rooms is lower during a rolling upgrade, which is no reason to discard anything.
+            // Free nothing until all nodes support resource limits. The memory limit for rooms is temporarily lower
+            // during a rolling upgrade, and that must not cause data to be discarded.
             if (cluster.serving() && cluster.level() >= Cluster.RESOURCE_LIMITS) {
                 changes(pool)
                         .forEach(change -> commits.add(writer.commit(change).toCompletableFuture()));
@@ -128,9 +133,12 @@ public final class RoomMemoryReclaimer {
                 : List.of();
     }
 
-    /** Takes the oldest message of the room with the largest history, repeatedly, until {@code excess} bytes are covered. */
+    /**
+     * Selects history messages to delete until they add up to {@code excess} bytes. Each step selects the oldest
+     * message of the room that has the largest remaining history.
+     */
     private List<Row> historyToDrop(Map<RowId, Charge> charges, long excess) {
-        // The rank of a message is the size of its room's history up to and including it, counted from the newest.
+        // The rank of a message is the total size of that message and all newer messages in its room.
         record Ranked(Row row, long bytes, long rank) {}
         List<Ranked> messages = new ArrayList<>();
         charges.forEach((id, charge) -> {
@@ -190,9 +198,9 @@ public final class RoomMemoryReclaimer {
     }
 
     /**
-     * Returns the changes that remove a user from its rooms, given the rows that are charged to that user. If the user
-     * is in no room, the changes instead destroy the temporary rooms that it has created and in which no user with an
-     * account is present.
+     * Returns the changes that remove a user from all rooms, given the rows that count against the user's quota. If the
+     * user is in no room, the changes instead destroy the temporary rooms that the user created, except those in which
+     * a registered user is present.
      */
     private List<Change> evict(List<RowId> rows) {
         List<Change> leaves = new ArrayList<>();

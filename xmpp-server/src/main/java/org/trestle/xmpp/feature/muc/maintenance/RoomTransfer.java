@@ -69,7 +69,7 @@ public final class RoomTransfer {
                 .withArchive(true);
     }
 
-    /** Stores a room unless the address is in use. It is charged to its first owner. */
+    /** Stores a room unless its address is in use. The room counts against the memory quota of its first owner. */
     public CompletionStage<Tables.Outcome> create(
             BareJid address, Room room, Map<Jid, String> nicknames, byte @Nullable [] vCardRow) {
         Change.Builder change = Change.of().put(RoomStore.ROOMS, address.toString(), room.encode(), Change.ABSENT);
@@ -81,7 +81,10 @@ public final class RoomTransfer {
         return tables.commit(change.build());
     }
 
-    /** Returns the operation that adds a message to the room's archive, without the elements that the other server had added. */
+    /**
+     * Returns the store operation that imports a message into the room's archive. Elements that only a room may add,
+     * and that the previous server added, are removed.
+     */
     public static StoreOperation.Import archived(
             BareJid address, Room room, String id, Instant time, @Nullable Jid sender, Message message) {
         Jid from = message.from();

@@ -177,9 +177,9 @@ public final class StaleOccupantCleaner implements Directory.Listener {
     }
 
     /**
-     * Removes occupants whom the room no longer admits. It waits briefly and checks again first, because the log entry
-     * of a ban normally removes them itself; that entry misses only occupants that were unknown to the node which
-     * submitted it.
+     * Removes occupants who are no longer allowed in the room, for example because they are banned. A ban normally
+     * removes them in its own log entry, but it misses occupants who joined concurrently through another node. This
+     * method therefore waits briefly, checks again, and removes only those who are still there.
      */
     private void removeUnadmitted(LiveRoom live) {
         if (!unadmitted(live).isEmpty()) {

@@ -8,7 +8,7 @@ import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
- * Identifies the stanza that caused the events of a row.
+ * Identifies the stanza that caused a set of room events.
  *
  * @param session the sender's session if the stanza was a presence with an ID; otherwise empty
  * @param id the ID of that presence
@@ -18,8 +18,8 @@ public record EventOrigin(String session, String id, int number) {
     public static final EventOrigin NONE = new EventOrigin("", "", 0);
 
     /**
-     * The maximum length of a presence ID that is reflected to its sender. A longer ID is dropped, so that it cannot
-     * prevent an occupant from leaving.
+     * The maximum length of a presence ID that the room echoes to its sender. A presence with a longer ID is processed
+     * without its ID instead of being refused, so that the occupant can still leave the room.
      */
     private static final int MAX_ID_CHARS = 1024;
 

@@ -3,8 +3,9 @@ package org.trestle.xmpp.feature.muc.model;
 import java.util.List;
 
 /**
- * The contents of an event row. A row has four parts and may end after any of them: the events, the fields that
- * {@link HistoryEntry} adds, the origin, and the archive ID of a message. A node reads as many parts as its release knows.
+ * The contents of the replicated row that carries a room's events to all nodes. The encoding has four parts: the
+ * events, the fields that {@link HistoryEntry} adds, the origin, and the archive ID of a message. A row may end after
+ * any part, and a node reads only the parts that its release knows.
  */
 public record EventRow(List<RoomEvent> events, EventOrigin origin, String archiveId) {
 

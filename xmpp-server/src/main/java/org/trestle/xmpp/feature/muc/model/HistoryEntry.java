@@ -28,8 +28,9 @@ public record HistoryEntry(
         this(message, sender, nonAnonymous, tombstone, "");
     }
     /**
-     * The placeholder that replaces a retracted message in the archive, with the log index of that message. A tombstone
-     * has no row of its own, because a newly written row is broadcast to all occupants and sorts as the newest message.
+     * The placeholder that replaces a retracted message in the archive; {@code version} is the log index of that
+     * message. It is stored inside the history row of the retraction. A row of its own would be broadcast to all
+     * occupants, and would sort as the newest message.
      */
     public record Tombstone(long version, String id, HistoryEntry remains) {}
 

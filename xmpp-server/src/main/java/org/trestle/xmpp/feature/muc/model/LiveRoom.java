@@ -67,8 +67,9 @@ public final class LiveRoom {
     }
 
     /**
-     * Forgets the expelled sessions that {@code known} does not match. The caller keeps those that are on this node or
-     * have a replica here, because no others can send stanzas through this node.
+     * Removes the sessions that do not match {@code known} from the set of sessions that were removed from the room.
+     * The caller matches the sessions that are on this node or have a replica here, because only those can send stanzas
+     * through this node.
      */
     public void retainExpelled(Predicate<String> known) {
         expelled.removeIf(known.negate());
@@ -265,9 +266,9 @@ public final class LiveRoom {
     }
 
     /**
-     * Selects at most two history rows that exceed the configured length, and returns their key suffixes. The commit
-     * that stores the next message deletes them. Each call selects different rows in turn, so that messages which are
-     * in flight at the same time do not all delete the same row.
+     * Selects up to two of the oldest history rows that exceed the configured history length, and returns their key
+     * suffixes. The commit of the next message deletes these rows. Successive calls rotate through the surplus rows, so
+     * that concurrent messages do not all delete the same row.
      */
     public List<String> surplus(int maxMessages) {
         synchronized (historyKeys) {
@@ -281,8 +282,8 @@ public final class LiveRoom {
     }
 
     /**
-     * Returns whether this is an empty temporary room. That happens if the last two occupants leave concurrently, so
-     * that neither is seen as the last.
+     * Returns whether this is a temporary room without occupants. Such a room can remain if its last two occupants
+     * leave concurrently, because each departure still sees the other occupant and does not delete the room.
      */
     public boolean isAbandoned() {
         Room known = room;

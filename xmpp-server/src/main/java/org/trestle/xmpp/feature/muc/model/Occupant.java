@@ -24,8 +24,8 @@ public record Occupant(
     private static final char SESSION_SEPARATOR = '\n';
 
     /**
-     * Returns the suffix of the row's key. Each nickname has exactly one primary session, whose suffix is the nickname
-     * itself.
+     * Returns the part of the row's key that follows the room JID. For the primary session of a nickname, this is the
+     * nickname alone; for any further session, it also contains the session ID.
      */
     public String keySuffix() {
         return primary ? nick : nick + SESSION_SEPARATOR + session;

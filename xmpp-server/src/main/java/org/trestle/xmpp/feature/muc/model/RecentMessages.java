@@ -19,7 +19,10 @@ final class RecentMessages {
     private static final class Ring {
         private static final AtomicLongArray EMPTY = new AtomicLongArray(WINDOW_MESSAGES);
 
-        /** Allocated on first use, because most sessions need only one of their two rings. */
+        /**
+         * Allocated on first use. A session has one ring for sequence numbers and one for message hashes, and most
+         * sessions use only one of them.
+         */
         private volatile AtomicLongArray values = EMPTY;
 
         private final AtomicInteger next = new AtomicInteger();
@@ -58,8 +61,8 @@ final class RecentMessages {
     private final Ring numbers = new Ring();
     private final Ring hashes = new Ring();
     /**
-     * How many more new messages are checked for duplicates. It is set when the session moves to another node. Used
-     * only on the thread that applies the log.
+     * The number of further messages that are checked for duplicates. Duplicates can occur only after the session has
+     * moved to another node, so each move resets this count. Used only on the thread that applies the log.
      */
     private int remainingChecks;
 
@@ -98,8 +101,9 @@ final class RecentMessages {
     }
 
     /**
-     * Returns whether the message is a duplicate. Hashes are compared too, because the first copy of a numbered message
-     * may have been committed by an older node that writes no sequence numbers.
+     * Returns whether the message is a duplicate, by its sequence number or by the hash of its ID and content. The hash
+     * is checked even if the message has a number, because the original may have been committed by a node of an older
+     * release, which stores no numbers.
      */
     boolean contains(int number, String id, byte[] content) {
         return (number != 0 && contains(number)) || (!hashes.isEmpty() && hashes.contains(hash(id, content)));

@@ -54,12 +54,18 @@ public record Room(
         this(config, privacy, affiliations, locked, salt, subject, version, isArchivedByDefault(config));
     }
 
-    /** In earlier releases the history is the archive, so a room without a history has no archive either. */
+    /**
+     * Returns whether a room is archived if its owners have not chosen: it is if the room keeps a history. This matches
+     * earlier releases, in which the history was the archive.
+     */
     public static boolean isArchivedByDefault(RoomConfig config) {
         return config.historyLength() > 0;
     }
 
-    /** This many affiliations fit into one row with a safety margin. */
+    /**
+     * The maximum number of affiliations per room. They are all stored in the room's row, and this number leaves a
+     * safety margin below the size limit of a row.
+     */
     public static final int MAX_AFFILIATIONS = 5000;
 
     public Room {
@@ -124,7 +130,10 @@ public record Room(
         return OccupantIds.of(salt, user);
     }
 
-    /** Returns an unguessable ID of this room, which reveals nothing about the occupant IDs. */
+    /**
+     * Returns an unguessable ID that distinguishes this room from other rooms at the same address. It is a hash of the
+     * salt, so it cannot be used to compute occupant IDs.
+     */
     public String identity() {
         return UUID.nameUUIDFromBytes(("identity " + salt).getBytes(StandardCharsets.UTF_8))
                 .toString();
