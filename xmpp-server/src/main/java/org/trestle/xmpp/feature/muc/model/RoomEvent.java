@@ -115,7 +115,8 @@ public sealed interface RoomEvent {
         } else if (event instanceof Left left) {
             out.writeByte(3);
             out.writeUTF(left.who.keySuffix());
-            // Only a kick needs the last presence, in which the listeners look up the display name.
+            // Store the departing occupant's presence only for a kick (status code 307), because only then do listeners
+            // need the display name in it.
             bytes(out, (left.codes.contains(307) ? left.who : left.who.with(new byte[0])).encode());
             out.writeBoolean(left.nicknameRetained);
             out.writeUTF(left.affiliation.value());

@@ -36,7 +36,7 @@ public final class RoomException extends Exception {
         return error.error(to);
     }
 
-    /** Throws if {@code refused} is true. */
+    /** Throws a {@code RoomException} with this condition and text if {@code refused} is true. */
     public static void when(boolean refused, Condition condition, String text) throws RoomException {
         if (refused) {
             throw new RoomException(condition, text);

@@ -6,8 +6,8 @@ import org.trestle.xmpp.jid.BareJid;
  * Receives room events in log order on every node. The methods run on the thread that applies the log and must not
  * block.
  *
- * <p>Work that must happen once per cluster is done by the node that has the session ({@code isLocal}) or, if that node
- * has failed, by the first node to attempt it.
+ * <p>To do something only once per cluster, a listener does it on the node that hosts the occupant's session, where
+ * {@code isLocal} is true. If that node has failed, the first other node that attempts the work does it.
  */
 public interface RoomListener {
 

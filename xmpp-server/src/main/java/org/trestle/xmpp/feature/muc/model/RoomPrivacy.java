@@ -20,9 +20,10 @@ public record RoomPrivacy(String privateMessages, List<String> broadcastRoles, L
     public static final RoomPrivacy DEFAULT = new RoomPrivacy("anyone", ROLES, List.of());
 
     /**
-     * The default of {@link #memberListReaders} in earlier releases. It disclosed JIDs in violation of XEP-0045 5.2.1,
-     * so it is read as an empty list. If an owner deliberately chooses this value, it is stored as {@code "member
-     * member"}, which differs from the old default and which earlier releases also understand.
+     * The default of {@link #memberListReaders} in earlier releases. That default disclosed JIDs in violation of
+     * XEP-0045 5.2.1, so a stored value that equals it is now read as an empty list. An owner's deliberate choice of
+     * "member" is stored as {@code "member member"}. This distinguishes it from the old default, and earlier releases
+     * still understand it.
      */
     private static final List<String> FORMER_DEFAULT = List.of("member");
 

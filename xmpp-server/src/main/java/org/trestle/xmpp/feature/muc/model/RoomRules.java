@@ -16,19 +16,19 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * The ways in which the rooms of a service differ from plain XEP-0045. The methods may be called on any thread,
- * including the one that applies the log, and must not block.
+ * The ways in which the rooms of a service, such as Jitsi meetings, differ from plain XEP-0045. The methods may be
+ * called on any thread, including the one that applies the log, and must not block.
  *
- * <p>A result that affects a change must derive from the replicated state. The method is called again if the change
- * conflicts with another one.
+ * <p>If a method's result is used to build a change of the room, the result must be computed from the replicated state.
+ * The method is called again if that change conflicts with a concurrent one.
  */
 public interface RoomRules {
     /** Plain XEP-0045 behavior. */
     RoomRules DEFAULT = new RoomRules() {};
 
     /**
-     * Returns whether each room serves one meeting. Such a room is unlocked from the start, non-anonymous, unlisted and
-     * closed to queries from outside. It is deleted with its history when the last occupant leaves.
+     * Returns whether these rooms are meetings. A meeting room is unlocked from the start, non-anonymous and unlisted,
+     * and only its occupants may query it. It is deleted with its history when the last occupant leaves.
      */
     default boolean areMeetings() {
         return false;
@@ -39,7 +39,10 @@ public interface RoomRules {
         return null;
     }
 
-    /** Adds further writes, to the {@code of-room.*} tables, to the change that creates a room. */
+    /**
+     * Called while the change that creates a room is being built. The rules may add writes to their own tables, whose
+     * names start with {@code of-room.}, to that change.
+     */
     default void onCreated(Change.Builder change, BareJid room, long now) {}
 
     /** Returns the initial subject of a new room, or null if there is none. */
@@ -75,12 +78,18 @@ public interface RoomRules {
         return null;
     }
 
-    /** Returns the error to send to a user whose join was refused with {@code error}. */
+    /**
+     * Lets the rules replace the error with which a join is refused, for example to redirect the user to a lobby.
+     * Returns the error to send.
+     */
     default StanzaError refusal(BareJid room, Presence newcomer, StanzaError error) {
         return error;
     }
 
-    /** Returns the content of a message or presence for a room without the elements that these rules reserve for the server. */
+    /**
+     * Returns the content of a message or presence that was sent to a room, after removing the elements that only the
+     * server may send under these rules.
+     */
     default Payload withoutReserved(Stanza stanza) {
         return stanza.content();
     }
@@ -111,8 +120,8 @@ public interface RoomRules {
     }
 
     /**
-     * Adds further writes to a change that turns members-only on or off. The returned elements are broadcast in the
-     * name of the occupant who made the change.
+     * Called when members-only is turned on or off; the rules may add writes to {@code change}. The returned elements
+     * are broadcast in the name of the occupant who changed the setting.
      */
     default List<Element> onMembersOnlyChanged(Change.Builder change, BareJid room, boolean membersOnly) {
         return List.of();
@@ -132,8 +141,8 @@ public interface RoomRules {
     }
 
     /**
-     * Returns whether the main room to which this room belongs has a lobby. This room then also advertises itself as
-     * members-only.
+     * Returns whether this room's meeting has a lobby; for a breakout room, the main room decides. If so, this room
+     * advertises itself as members-only.
      */
     default boolean hasLobby(BareJid room) {
         return false;
@@ -150,8 +159,8 @@ public interface RoomRules {
     }
 
     /**
-     * Returns the stanzas that a joining occupant receives before its self-presence. Called on the nodes that deliver
-     * to its session.
+     * Returns the stanzas that a joining occupant receives before its self-presence. Called on the node that hosts the
+     * occupant's session, and on the standby node that holds its replica.
      */
     default List<Stanza> joinStanzas(BareJid room, Occupant newcomer) {
         return List.of();

@@ -17,7 +17,10 @@ public final class OccupantIds {
     public static final FeatureInfo INFO =
             new FeatureInfo("XEP-0421", "Occupant identifiers for semi-anonymous MUCs", "1.0.1");
 
-    /** Looking up the algorithm costs more than computing an ID, and each room message needs one. */
+    /**
+     * One {@code Mac} per thread. Creating one costs more than computing an occupant ID, and every room message needs
+     * an ID.
+     */
     private static final ThreadLocal<Mac> MAC = ThreadLocal.withInitial(OccupantIds::newMac);
 
     private OccupantIds() {}

@@ -8,10 +8,11 @@ import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * Forwards requests for an occupant's vCard or PEP items to the occupant's account instead of its client (XEP-0045 17.4).
- * The account sees the requester's occupant JID, and the requester never sees the account's JID.
+ * Forwards requests for an occupant's vCard or PEP items to the occupant's account instead of its client (XEP-0045
+ * 17.4). The account sees the requester's occupant JID, and the requester never sees the account's JID.
  *
- * <p>The reply may arrive on another node, so no state is kept. The ID of the forwarded request identifies both sessions.
+ * <p>This class keeps no state, because the reply may arrive on another node. Instead, the ID of the forwarded IQ
+ * identifies the sessions of the requester and of the queried occupant.
  */
 final class AccountRequestForwarder {
     private static final String PUBSUB = "http://jabber.org/protocol/pubsub";
@@ -19,7 +20,11 @@ final class AccountRequestForwarder {
 
     private AccountRequestForwarder() {}
 
-    /** Returns whether the occupant's account answers this IQ. Only requests for items are forwarded, because other results contain JIDs. */
+    /**
+     * Returns whether this IQ to an occupant is forwarded to the occupant's account instead of its client. This applies
+     * to vCard requests and to PEP requests for items. Other PEP requests are not forwarded, because their results
+     * would reveal real JIDs.
+     */
     static boolean isForAccount(Iq iq) {
         if (iq.type() != Iq.Type.GET) {
             return false;
@@ -32,7 +37,7 @@ final class AccountRequestForwarder {
                 || iq.child("vcard", "urn:ietf:params:xml:ns:vcard-4.0") != null;
     }
 
-    /** Returns the request as it is sent to the receiver's account. */
+    /** Rewrites a request to an occupant for forwarding to that occupant's bare JID. */
     static Iq request(Iq iq, LiveRoom room, Occupant requester, Occupant receiver) {
         String id = ID_PREFIX + marker(requester) + "~" + marker(receiver) + "~" + iq.id();
         return new Iq(
@@ -47,7 +52,10 @@ final class AccountRequestForwarder {
                 && iq.from().resource() == null;
     }
 
-    /** Returns the reply as it is sent to the requester, or null if one of the two occupants has left. */
+    /**
+     * Rewrites an account's reply to a forwarded request for delivery to the requester. Returns null if the requester
+     * or the queried occupant has left the room.
+     */
     static @Nullable Iq reply(Iq iq, LiveRoom room, String requesterNick) {
         String[] parts = iq.id().substring(ID_PREFIX.length()).split("~", 3);
         if (parts.length < 3) {

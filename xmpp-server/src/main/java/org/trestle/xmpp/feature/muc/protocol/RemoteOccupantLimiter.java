@@ -15,8 +15,8 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.StanzaError;
 
 /**
- * Limits what users of other servers can store in rooms: they create no rooms, and their number is limited per domain and
- * in total. Thread-safe.
+ * Limits the room memory that users of other servers can occupy. They may not create rooms, and the number of remote
+ * occupants is limited per domain and in total. Thread-safe.
  */
 public final class RemoteOccupantLimiter implements RoomListener {
     private record Seat(BareJid room, String session) {}
@@ -32,7 +32,7 @@ public final class RemoteOccupantLimiter implements RoomListener {
         this.federation = federation;
     }
 
-    /** Counts the present occupants, and follows the changes from now on. */
+    /** Counts the current remote occupants, and registers as a listener to keep the counts up to date. */
     public void start() {
         store.listen(this);
         store.all().forEach(live -> live.occupants().forEach(occupant -> onJoined(live.address(), occupant, false)));
@@ -49,7 +49,8 @@ public final class RemoteOccupantLimiter implements RoomListener {
                 "only users of this server may create rooms here");
         synchronized (lock) {
             if (!admits(user)) {
-                // A snapshot from the leader removes occupants without events, so the counts may be too high.
+                // Recount before refusing the join. The counts may be too high, because installing a Raft snapshot
+                // removes occupants without leave events.
                 List.copyOf(domains.keySet()).stream()
                         .filter(seat -> store.at(seat.room()).occupantOf(seat.session()) == null)
                         .forEach(this::remove);

@@ -204,8 +204,8 @@ final class RoomAdminHandler {
     }
 
     /**
-     * Returns whether a moderator with the affiliation {@code own} may give the role to a user with the affiliation
-     * {@code targetAffiliation} (XEP-0045 8.2, 8.4, 9.7).
+     * Returns whether a moderator whose affiliation is {@code own} may assign the role {@code to} to a user whose
+     * affiliation is {@code targetAffiliation} (XEP-0045 8.2, 8.4, 9.7).
      */
     private static boolean outranks(Affiliation own, Affiliation targetAffiliation, Role to) {
         return switch (to) {
@@ -236,7 +236,9 @@ final class RoomAdminHandler {
         }
 
         /**
-         * Follows the table in XEP-0045 5.2.1: only owners may change users whose affiliation is as high as their own.
+         * Changes a user's affiliation, if the requester's affiliation {@code own} permits it (XEP-0045 5.2.1).
+         * Administrators may manage members and bans; only owners may grant or revoke the administrator and owner
+         * affiliations.
          */
         void affiliate(Affiliation own, String account, Affiliation to, String reasonText) throws RoomException {
             Affiliation was = room.affiliations().getOrDefault(account, Affiliation.NONE);
@@ -345,7 +347,10 @@ final class RoomAdminHandler {
             }
         }
 
-        /** Updates each affected occupant once, even if several items concerned the user or its domain. */
+        /**
+         * Updates the occupants that the request affects. Each is updated only once, even if several items of the
+         * request match its JID or its domain.
+         */
         private void updateOccupants() {
             for (Occupant each : live.occupants()) {
                 String reasonText = reasons.get(each.session());

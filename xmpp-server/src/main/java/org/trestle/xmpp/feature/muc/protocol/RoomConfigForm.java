@@ -29,7 +29,10 @@ final class RoomConfigForm {
     private static final String FIELD = "muc#roomconfig_";
     private static final List<Integer> SIZES = List.of(10, 20, 30, 50, 100, 200, 500);
 
-    /** The names under which clients submit the archive setting. They come from different servers. */
+    /**
+     * The form field names that clients use for the archive setting. There are several, because different XMPP servers
+     * use different names.
+     */
     private static final List<String> ARCHIVE_FIELDS = List.of(FIELD + "enablearchiving", FIELD + "mam", "mam");
 
     private RoomConfigForm() {}
@@ -148,7 +151,7 @@ final class RoomConfigForm {
     /** Returns the room with the submitted form applied. */
     static Room read(DataForm form, Room before, boolean archivable) throws RoomException {
         RoomConfig previous = before.config();
-        // A password without the passwordprotectedroom field turns password protection on.
+        // If the form omits the passwordprotectedroom field, a non-empty password turns password protection on.
         boolean locked = flag(
                 form,
                 "passwordprotectedroom",
@@ -164,8 +167,8 @@ final class RoomConfigForm {
                 Condition.NOT_ACCEPTABLE,
                 "muc#roomconfig_whois must be anyone or moderators");
         boolean membersOnly = flag(form, "membersonly", previous.membersOnly());
-        // An invitation to a members-only room grants membership, so only administrators may invite there unless the
-        // form says otherwise (XEP-0045 7.8.2).
+        // When a room becomes members-only, restrict invitations to administrators unless the form explicitly allows
+        // them. An invitation to such a room grants membership (XEP-0045 7.8.2).
         boolean becomesMembersOnly = membersOnly && !previous.membersOnly();
         RoomConfig config = new RoomConfig(
                 text(form, "roomname", previous.name()),
@@ -197,7 +200,11 @@ final class RoomConfigForm {
         return room;
     }
 
-    /** A client may return the form's own field unchanged and set another one, so any field that differs decides. */
+    /**
+     * Returns the archive setting of a submitted form. The setting has several field names, and changes if any of these
+     * fields differs from the current value. A client may return the server's field unchanged and set a field with
+     * another name.
+     */
     private static boolean archived(DataForm form, boolean before) throws RoomException {
         for (String field : ARCHIVE_FIELDS) {
             if (flagField(form, field, before) != before) {

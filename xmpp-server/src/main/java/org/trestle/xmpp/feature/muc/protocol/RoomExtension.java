@@ -39,8 +39,8 @@ public interface RoomExtension {
     default void handle(RoomQuery query) throws RoomException {}
 
     /**
-     * Returns whether the room itself replies with a result when an occupant sends this request to its own occupant
-     * JID.
+     * Returns whether the room itself answers this request when an occupant sends it to its own occupant JID, as with a
+     * self-ping (XEP-0410). Otherwise the request is forwarded to the client.
      */
     default boolean answersForOccupant(Element request) {
         return false;

@@ -188,7 +188,8 @@ final class RoomIqHandler {
             RoomException.ifPresent(store.rules(live).checkRequest(live.address(), own, iq));
         }
         if (AccountRequestForwarder.isForAccount(iq) && receiver.jid().local() != null) {
-            // Without a source, the reply is routed back through the room instead of directly to the requester.
+            // Pass no source to the router. The account's reply is then routed back through the room, instead of being
+            // delivered directly to the requester.
             router.route(AccountRequestForwarder.request(iq, live, own, receiver), null);
             return;
         }
@@ -225,9 +226,9 @@ final class RoomIqHandler {
     }
 
     /**
-     * Prefixes the ID of a forwarded request with a marker of the requester's session, unless that is the primary
-     * session of its nickname. The reply is addressed only to the nickname, so the marker is needed to route it to the
-     * right session.
+     * Prefixes the ID of a forwarded IQ request with a marker that identifies the requester's session. The reply is
+     * addressed only to a nickname, which several sessions may share, so the marker selects the session. A request from
+     * the nickname's primary session needs no marker.
      */
     private static Iq marked(Iq request, Occupant requester) {
         return requester.primary()

@@ -114,14 +114,14 @@ final class RoomMessageHandler {
                     Condition.FORBIDDEN,
                     "only moderators may change the subject of this room");
             store.limits().checkSubject(live, sender.jid(), content);
-            // Rewriting the sender's occupant row makes this change conflict with any concurrent change to that
-            // occupant.
+            // Rewrite the sender's occupant row unchanged, so that the subject change is retried if the sender
+            // concurrently leaves or loses its role.
             store.put(change, live, sender, sender.version());
             byte[] later = MucElements.with(
                             content, OccupantIds.element(event.occupant()), MucElements.delay(live.address(), now))
                     .bytes();
             store.put(change, live, room.with(new Room.Subject(sender.nick(), later, now)));
-            store.publish(change, live, List.of(event), origin); // Joining users get the subject after the history.
+            store.publish(change, live, List.of(event), origin); // The subject change is not added to the history, because joining users receive the current subject separately.
             return change.build();
         }
         HistoryEntry entry =
@@ -141,8 +141,8 @@ final class RoomMessageHandler {
     }
 
     /**
-     * Returns whether a message belongs in the history: it has a body, is encrypted or has a store hint, and has no
-     * no-store hint (XEP-0334).
+     * Returns whether a message is stored in the room's history. It must have a body, encrypted content or a
+     * {@code store} hint, and must not have a {@code no-store} hint (XEP-0334).
      */
     private static boolean belongsInHistory(Payload content) {
         return !content.hasChild("no-store", HINTS)
@@ -202,8 +202,7 @@ final class RoomMessageHandler {
         Jid from = RoomStanzaDispatcher.from(message);
         boolean isAdmin = room.affiliation(from).atLeast(Affiliation.ADMIN);
         Occupant sender =
-                isAdmin ? live.occupantOf(session) : sender(live, session); // An administrator need not be in the room.
-        // In a meeting, members-only means that the lobby is on, and an invitation would let the invitee bypass it.
+                isAdmin ? live.occupantOf(session) : sender(live, session); // Administrators may always invite, even from outside the room. Other occupants may not invite to a meeting whose lobby is on (a members-only meeting), because the invitee would bypass the lobby.
         boolean hasLobby = room.config().membersOnly() && store.rules(live).areMeetings();
         RoomException.when(
                 !isAdmin && (!room.config().allowInvites() || hasLobby),

@@ -38,8 +38,8 @@ final class RoomNotices {
     }
 
     /**
-     * Returns the notices for each absent account whose affiliation has changed. Meeting rooms send none, because their
-     * lobby sends the invitations.
+     * Returns the messages that inform users who are not in the room that their affiliation has changed. For a meeting
+     * room the list is empty, because the lobby service sends the invitations there.
      */
     List<Message> affiliations(LiveRoom live, Room before, Room now, Jid by) {
         List<Message> messages = new ArrayList<>();
@@ -70,8 +70,9 @@ final class RoomNotices {
     }
 
     /**
-     * Returns a message as the room sends it on behalf of {@code sender}. If that is an anonymous user or a guest, the
-     * message is not stored for an offline recipient (XEP-0334), because it would count against the recipient's quota.
+     * Prepares a message that the room sends on behalf of {@code sender}. If the sender is an anonymous user or a
+     * guest, a {@code no-store} hint (XEP-0334) is added, so that the message cannot use up the recipient's quota for
+     * offline messages.
      */
     static Message onBehalfOf(Endpoint sender, Message message) {
         if (sender.priority() != Priority.ANONYMOUS) {
@@ -104,7 +105,10 @@ final class RoomNotices {
         return Message.of(Message.Type.NORMAL, live.address(), to, content.toArray(Element[]::new));
     }
 
-    /** Returns the refusal of an invitation for the inviter, who must be an occupant (XEP-0045 7.8.2). */
+    /**
+     * Builds the message that tells the inviter that an invitation was declined (XEP-0045 7.8.2). The result is empty
+     * if the inviter is not in the room.
+     */
     Optional<Message> decline(LiveRoom live, Room room, Jid from, Element decline) throws RoomException {
         Jid to = RoomException.ifNull(
                 Jid.parse(String.valueOf(decline.attribute("to"))),
@@ -127,8 +131,8 @@ final class RoomNotices {
     }
 
     /**
-     * Returns the address by which the recipient may know the user: the real JID if the recipient may see it, otherwise
-     * the user's occupant JID, or the room's JID if the user is not in the room.
+     * Returns the address under which {@code user} is shown to {@code recipient}. This is the real JID if the recipient
+     * may see it. Otherwise it is the user's occupant JID, or the room's JID if the user is not in the room.
      */
     private static Jid visibleAddress(LiveRoom live, Room room, Jid user, Jid recipient) {
         if (room.config().nonAnonymous() || room.affiliation(recipient).atLeast(Affiliation.ADMIN)) {
@@ -142,7 +146,10 @@ final class RoomNotices {
         return live.address();
     }
 
-    /** Copies an invitation or a refusal without the elements that only the room may add. */
+    /**
+     * Copies an {@code invite} or {@code decline} element for forwarding, without the elements that only the room may
+     * add.
+     */
     private static Element.Builder forwarded(LiveRoom live, Element original, Jid from) {
         Element.Builder forwarded =
                 Element.of(original.name(), MucElements.USER).attribute("from", from.toString());

@@ -87,8 +87,7 @@ final class RoomOwnerHandler {
         RoomRules rules = store.rules(live);
         for (String owner : room.affiliations().keySet()) {
             if (rules.isRequired(Jid.of(
-                    owner))) { // A user that the meeting requires stays an owner, regardless of the owner list in the
-                // form.
+                    owner))) { // A user that the meeting depends on, such as the Jitsi focus, stays an owner even if the form omits it.
                 now = now.with(owner, Affiliation.OWNER);
             }
         }
@@ -98,8 +97,8 @@ final class RoomOwnerHandler {
         if (now.config().persistent()
                 && !room.config().persistent()
                 && store.limits().isTemporary(requester)) {
-            // Some clients ask for persistence in every room that they create, so the rest of the form is still
-            // applied.
+            // Anonymous users and guests may not make a room persistent. Ignore that setting instead of refusing the
+            // whole form, because some clients request persistence for every room that they create.
             now = RoomUpdate.temporary(now);
         }
         store.limits().checkAffiliations(live, requester, room, now);
@@ -132,8 +131,8 @@ final class RoomOwnerHandler {
                             notifications.forEach(each -> events.add(RoomEvent.notification(now, occupant, each))));
         }
         adminHandler.apply(change, live, before, now, events);
-        // A change of the privacy settings is published even without events, because it may make occupants visible or
-        // hidden.
+        // Write the room's event row after a privacy change even if there are no events. Applying that row makes the
+        // nodes broadcast which occupants have become visible or hidden.
         if (!events.isEmpty() || !now.privacy().equals(before.privacy())) {
             store.publish(change, live, events);
         }

@@ -52,8 +52,8 @@ public final class RoomPresenceHandler {
     }
 
     /**
-     * Handles available presence from a joining user or an occupant. Returns null if the sender was removed from the
-     * room and has not noticed.
+     * Handles available presence from a joining user or an occupant. Returns null if the sender has been removed from
+     * the room but is still sending presence updates.
      */
     @Nullable
     Change available(LiveRoom live, Presence presence, String session, String nick, long now) throws RoomException {
@@ -77,7 +77,7 @@ public final class RoomPresenceHandler {
         }
         Change.Builder change = Change.of();
         store.put(change, live, present, known.version());
-        if (x != null) { // The client is rejoining to resynchronize.
+        if (x != null) { // An occupant that sends the MUC element again is rejoining, so send it the room's state again.
             store.publish(change, live, List.of(new Joined(session, List.of(), HistoryRequest.of(x, now))), origin);
         } else if (known.primary()) {
             store.publish(change, live, List.of(new PresenceChanged(nick, List.of(), Reason.NONE)), origin);
@@ -126,12 +126,13 @@ public final class RoomPresenceHandler {
             admit(live, room, from, nick, x);
             if (room.config().membersOnly() && !room.affiliation(from).atLeast(Affiliation.MEMBER)) {
                 room = room.with(
-                        from.bare().toString(), Affiliation.MEMBER); // A user who knows the password becomes a member.
+                        from.bare().toString(), Affiliation.MEMBER); // A non-member who was admitted by password becomes a member.
             }
         }
         Occupant holder = live.byNickname(nick);
-        // A client that reconnects before the room has noticed the end of its old session replaces that session, which
-        // has the same full JID. For a service account, the same bare JID is enough.
+        // Find an old session that this join replaces. A client can reconnect with the same full JID before the room
+        // has noticed that its old session ended. For a service account, such as the Jitsi focus, the same bare JID is
+        // enough.
         Occupant staleSession = live.sessions(nick).stream()
                 .filter(each -> each.jid().equals(from)
                         || (rules.isServiceAccount(from) && each.jid().bare().equals(from.bare())))
@@ -141,8 +142,8 @@ public final class RoomPresenceHandler {
                 holder != null && !holder.jid().bare().equals(from.bare()),
                 Condition.CONFLICT,
                 "this nickname is already in use in this room");
-        // Near the occupant limit, the room's row is rewritten so that concurrent joins conflict. The join that is
-        // retried then checks the limit again.
+        // When the room is nearly full, the join also rewrites the room's row. Concurrent joins then conflict, and each
+        // one that is retried checks the occupant limit again.
         boolean contended =
                 before != null && staleSession == null && store.limits().checkOccupants(live, room, from);
         if (contended || !room.equals(before)) {
@@ -176,7 +177,10 @@ public final class RoomPresenceHandler {
                 : room.with(from.bare().toString(), due);
     }
 
-    /** Creates a room. {@code last} is the empty temporary room at this address that it replaces, if any. */
+    /**
+     * Creates a room. {@code last} is an empty temporary room that still exists at this address and is replaced, or
+     * null.
+     */
     private Room newRoom(Jid owner, boolean locked, RoomConfig config, @Nullable Room last) {
         byte[] salt = new byte[16];
         random.nextBytes(salt);
@@ -203,7 +207,8 @@ public final class RoomPresenceHandler {
         RoomException.when(affiliation == Affiliation.OUTCAST, Condition.FORBIDDEN, "you are banned from this room");
         Element given = x == null ? null : x.child("password", MucElements.NAMESPACE);
         boolean passwordMatches = given != null && given.text().equals(config.password());
-        // A meeting has two ways in: an admitted user needs no password, and a user with the password skips the lobby.
+        // If a meeting has both a lobby (members-only) and a password, either one is enough to enter: a user admitted
+        // from the lobby needs no password, and a user with the password skips the lobby.
         boolean either = rules.areMeetings()
                 && config.membersOnly()
                 && !config.password().isEmpty();
@@ -240,7 +245,8 @@ public final class RoomPresenceHandler {
                 "this nickname is already in use in this room");
         Change.Builder change = Change.of();
         boolean nicknameRetained = remove(change, live, known);
-        // Sessions of one account share a nickname and its role, as they do when they join with it (XEP-0045 7.6).
+        // If another session of the same account already has the new nickname, share that nickname and its role, as a
+        // join with that nickname would (XEP-0045 7.6).
         store.put(
                 change, live, holder == null ? present : present.primary(false).with(holder.role()), Change.ABSENT);
         List<RoomEvent> events = new ArrayList<>(departureEvents(
@@ -296,7 +302,9 @@ public final class RoomPresenceHandler {
     }
 
     /**
-     * Returns the events of a departure. If another session keeps the nickname, its presence is broadcast from now on.
+     * Returns the events for a session that leaves a room or gives up its nickname. If the session was the visible
+     * (primary) one and another session shares the nickname, an additional event broadcasts that other session's
+     * presence.
      */
     private static List<RoomEvent> departureEvents(
             Occupant gone,
@@ -312,8 +320,8 @@ public final class RoomPresenceHandler {
     }
 
     /**
-     * Deletes a session. Returns whether another session keeps the nickname; that session then becomes the primary one
-     * if necessary.
+     * Removes one session from the room. Returns whether another session shares its nickname. If the removed session
+     * was the one whose presence the other occupants see (the primary session), the remaining session takes its place.
      */
     private boolean remove(Change.Builder change, LiveRoom live, Occupant gone) {
         Occupant successor = live.sessions(gone.nick()).stream()

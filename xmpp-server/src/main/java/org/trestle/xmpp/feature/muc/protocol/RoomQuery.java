@@ -32,9 +32,10 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * An IQ request to a room, as a {@link RoomExtension} sees it. Its accessors return the current state of the room, and
- * a read or an edit is retried if this node was behind or a concurrent change came first. Neither runs if the room does
- * not exist, or if it is a meeting that the requester is not in.
+ * An IQ request to a room, as a {@link RoomExtension} sees it. Its accessors return the current state of the room. The
+ * callbacks passed to {@link #read} and {@link #change} may run more than once, because they are retried if this node
+ * was behind the log or a concurrent change was committed first. They do not run if the room does not exist, or if it
+ * is a meeting and the requester is not an occupant.
  */
 public final class RoomQuery {
     /** Produces the stanzas for the requester, with the IQ reply last. */
@@ -42,12 +43,18 @@ public final class RoomQuery {
         List<Stanza> read() throws RoomException;
     }
 
-    /** Adds the writes of the request. It adds none if the room is already in the requested state. */
+    /**
+     * Adds the writes that carry out the request to a change. It adds none if the room is already in the requested
+     * state.
+     */
     public interface Edit {
         void make(Change.Builder change) throws RoomException;
     }
 
-    /** Checks a request on the requester's event loop, and starts to produce its stanzas, with the IQ reply last. */
+    /**
+     * Validates a request on the requester's event loop, and starts an asynchronous read of the archive store. The read
+     * yields the stanzas for the requester, with the IQ reply last.
+     */
     public interface StoreReading {
         CompletionStage<List<Stanza>> read() throws RoomException;
     }
@@ -122,14 +129,17 @@ public final class RoomQuery {
         return store.archive();
     }
 
-    /** Returns whether the room's archive is in the store. Otherwise its {@link #history} serves as the archive. */
+    /**
+     * Returns whether the room's messages are kept in the persistent archive store. If not, archive queries are
+     * answered from the room's {@link #history}.
+     */
     public boolean isArchived() {
         return store.archive().isEnabled(store.at(room));
     }
 
     /**
-     * Checks that the requester may read the room's messages. A user who is not in the room is refused unless it could
-     * join on the strength of its JID alone, without a password.
+     * Checks that the requester may read the room's messages. Occupants may. Any other user may only if it could join
+     * the room without a password.
      */
     public Reader reader() throws RoomException {
         Room existingRoom = existingRoom();
@@ -157,7 +167,10 @@ public final class RoomQuery {
         committer.change(iq, sender, decision, () -> answers.forEach(each -> sender.deliver(each, null)));
     }
 
-    /** Replies from the store. The requester's later stanzas do not wait for the read. */
+    /**
+     * Answers the request with data that is read asynchronously from the archive store. The requester's later stanzas
+     * do not wait for the read.
+     */
     public void readStore(StoreReading reading) {
         CompletableFuture<Void> answered = new CompletableFuture<>();
         RoomCommitter.Decision decision = () -> {
@@ -177,7 +190,10 @@ public final class RoomQuery {
         committer.change(iq, sender, decision, () -> {});
     }
 
-    /** Looks up a message in the store, and passes it, or null if it is not there, to a task on the requester's event loop. */
+    /**
+     * Looks up a message in the room's archive, and passes it to {@code task} on the requester's event loop. The task
+     * receives null if the archive does not contain the message.
+     */
     public void findArchived(String id, Consumer<@Nullable HistoryEntry> task) {
         LiveRoom live = store.at(room);
         if (!store.archive().isSupported(live)) {
@@ -205,7 +221,8 @@ public final class RoomQuery {
     }
 
     private @Nullable Change decide(Edit edit) throws RoomException {
-        // Rewriting the unchanged room makes the change conditional on the room still existing with the same owners.
+        // Write the room's row unchanged, so that the commit fails if the room is concurrently deleted or its owners
+        // change.
         Change.Builder change = Change.of();
         store.put(change, store.at(room), existingRoom());
         edit.make(change);
@@ -213,7 +230,10 @@ public final class RoomQuery {
         return all.ops().size() == 1 ? null : all;
     }
 
-    /** Refuses anonymous users and guests; {@code action} completes "only users with a permanent account may". */
+    /**
+     * Refuses anonymous users and guests. {@code action} is appended to the error text "only users with a permanent
+     * account may".
+     */
     public void requireAccount(String action) throws RoomException {
         store.limits().requireAccount(requester(), action);
     }
@@ -224,7 +244,8 @@ public final class RoomQuery {
     }
 
     /**
-     * Adds the removal of a message from the history and the archive, and the notification of all occupants.
+     * Adds writes to {@code change} that remove a message from the history and the archive, and that notify all
+     * occupants.
      *
      * @param archived the result of {@link #findArchived}
      */

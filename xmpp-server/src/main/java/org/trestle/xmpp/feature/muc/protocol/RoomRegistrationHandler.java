@@ -25,8 +25,9 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
 /**
- * Registration with a room, which makes a user a member with a reserved nickname (XEP-0045 7.10). The administrators are
- * asked first (9.9) if membership would give the user access or a voice.
+ * Handles registration with a room, which makes a user a member with a reserved nickname (XEP-0045 7.10). If membership
+ * would give the user access to the room or voice in it, an administrator must approve the registration first (XEP-0045
+ * 9.9).
  */
 final class RoomRegistrationHandler {
     static final String NAMESPACE = "jabber:iq:register";
@@ -94,7 +95,7 @@ final class RoomRegistrationHandler {
                             live,
                             requester,
                             Affiliation.NONE,
-                            change -> {}) // This also releases the reserved nickname.
+                            change -> {}) // Removing the membership also releases the reserved nickname.
                     : adminHandler.affiliate(
                             live, requester, now, change -> names.release(change, live.address(), requester));
         }
@@ -118,8 +119,8 @@ final class RoomRegistrationHandler {
         if (member || !(config.membersOnly() || config.moderated() || roles.contains(Role.VISITOR))) {
             return register(live, room, requester, name);
         }
-        // The body serves clients without form support, and causes the message to be stored for an offline
-        // administrator.
+        // Add a body for clients that cannot display forms. A body also ensures that the message is stored for an
+        // administrator who is offline.
         Element body = Element.of("body", Namespaces.CLIENT)
                 .text(requester.bare() + " wants to become a member of this room, as " + name + ".")
                 .build();

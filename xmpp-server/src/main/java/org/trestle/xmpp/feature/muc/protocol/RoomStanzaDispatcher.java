@@ -101,8 +101,8 @@ public final class RoomStanzaDispatcher {
             return;
         }
         if (!(source instanceof Endpoint sender)) {
-            // A stanza that no endpoint has sent is a bounce from this server and is ignored. The unreachable occupant
-            // is removed when its session ends.
+            // Ignore a stanza that no client or component connection has sent. It is a bounce that this server
+            // generated for an unreachable occupant, and that occupant is removed anyway when its session ends.
             return;
         }
         try {
@@ -154,7 +154,7 @@ public final class RoomStanzaDispatcher {
                 committer.inOrder(
                         presence,
                         sender,
-                        () -> { // An earlier join may have completed meanwhile.
+                        () -> { // Check again, because the sender's earlier requests have now finished, and one of them may have joined the room.
                             if (missedRemoval(presence, as, sender)) {
                                 sender.deliver(RoomPresenceHandler.gone(as, from(presence)), null);
                             } else {
@@ -171,8 +171,8 @@ public final class RoomStanzaDispatcher {
     }
 
     /**
-     * Returns whether the sender was removed but still believes that it is in the room, because it does not ask to join
-     * (XEP-0045 7.2.1).
+     * Returns whether the sender has been removed from the room without noticing. Such a client sends ordinary presence
+     * updates, which lack the MUC element of a join request (XEP-0045 7.2.1).
      */
     private boolean missedRemoval(Presence presence, FullJid as, Endpoint sender) {
         return store.at(as.bareJid()).hasExpelled(sender.id()) && presence.child("x", MucElements.NAMESPACE) == null;
@@ -263,12 +263,13 @@ public final class RoomStanzaDispatcher {
             committer.changeForAll(message, sender, () -> messageHandler.unlock(store.at(room), message), () -> {});
         }
         if (message.type() == Message.Type.GROUPCHAT) {
-            // A message that the client resends through another node may already have been committed.
+            // After a session has been resumed on this node, a resent message may already have been committed through
+            // the previous node.
             boolean mayBeDuplicate = sender.mayBeResending()
                     || (sender instanceof ClientSession session
                             && session.management().inbound().hasRecentlyMigrated());
             int number =
-                    sender.sequenceNumber(); // The sequence number is available only while this stanza is being routed.
+                    sender.sequenceNumber(); // Read it now: it is available only while this stanza is being routed.
             if (sender instanceof ClientSession session
                     && session.management().inbound().wasCommitted(number)) {
                 return;

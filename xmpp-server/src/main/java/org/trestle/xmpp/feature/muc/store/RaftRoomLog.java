@@ -10,9 +10,10 @@ import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
 
 /**
- * Orders all rooms in the cluster's Raft log. Events reach the nodes as a row, which is of no use once it has been applied. This class
- * therefore follows a large event with a command that empties the row, and the last event of a room with one that deletes it.
- * Events thus occupy no memory, and occupants can talk and leave when the budget is full.
+ * Commits the changes of all rooms to the cluster's Raft log. A room's events are written to a table row so that they
+ * reach every node, but the row is not needed once it has been applied. This class therefore submits a follow-up
+ * command that empties the row after a large event, or deletes it after a room's last event. Events thus use almost no
+ * memory, and occupants can still send messages and leave when the memory for rooms is full.
  */
 public final class RaftRoomLog implements RoomLog {
     private final Tables tables;
@@ -58,7 +59,10 @@ public final class RaftRoomLog implements RoomLog {
         };
     }
 
-    /** Submits the commands that must follow a change which has just been submitted, and returns {@code outcome}. */
+    /**
+     * Submits the commands that empty or delete the event row of a change that has just been submitted, if needed.
+     * Returns {@code outcome} unchanged.
+     */
     private CompletionStage<Tables.Outcome> withFollowUps(Change change, CompletionStage<Tables.Outcome> outcome) {
         for (Change.Op op : change.ops()) {
             if (!op.delete() && op.table().equals(RoomStore.EVENTS) && RoomStore.isTransient(op.key())) {

@@ -17,8 +17,8 @@ import org.trestle.xmpp.feature.muc.model.RoomEvent.GroupMessage;
 
 /**
  * Tracks history rows that were committed but never broadcast, because they were duplicates or their sender had left
- * the room or lost voice. Each node hides them immediately and then deletes them, so that a node which starts later
- * does not find them.
+ * the room or lost voice. Each node immediately hides these rows from the history, and then deletes them from the
+ * replicated table. A node that starts later does not know that they were rejected, and would otherwise show them.
  */
 public final class RejectedMessages {
     private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
@@ -53,8 +53,8 @@ public final class RejectedMessages {
     }
 
     /**
-     * Hides a row whose sender was not allowed to send it, provided that this node's view of the occupants is reliable.
-     * Returns whether it is.
+     * Hides a message from the history if this node can confirm that its sender was not allowed to send it. Returns
+     * whether it could confirm this.
      */
     public boolean hideIfCertain(LiveRoom live, Row row, GroupMessage message) {
         boolean certain = isCertain(live, row, message);
@@ -65,9 +65,10 @@ public final class RejectedMessages {
     }
 
     private boolean isCertain(LiveRoom live, Row row, GroupMessage message) {
-        // When a snapshot or a backup is applied, many changes arrive at once and the occupants come last, so the
-        // in-memory view may be wrong. The occupant table is consulted instead. It reflects the time of the message
-        // only if no event has followed the message, because every change of an occupant writes an event.
+        // Check the sender against the occupant table instead of the in-memory view. That view can be wrong while a
+        // snapshot or a backup is applied, because occupants are applied after messages. The table shows the occupants
+        // at the time of the message only if the room has had no later event, since every change of an occupant writes
+        // an event.
         String prefix = live.address() + "/";
         Row last = tables.get(RoomStore.EVENTS, prefix + RoomStore.TRANSIENT_SUFFIX);
         return last != null

@@ -31,15 +31,22 @@ import org.trestle.xmpp.policy.Setting;
 import org.trestle.xmpp.stanza.Payload;
 
 /**
- * Writes the archives of rooms (XEP-0313) to the store. A message is archived by the same log command that broadcasts
- * it. The history that joining users receive stays in the replicated tables, and is the only archive of a room that does
- * not {@linkplain #isEnabled use the store}. Thread-safe.
+ * Writes the archives of rooms (XEP-0313) to the persistent store. A message is archived by the same log command that
+ * broadcasts it. The discussion history, which joining users receive, is kept separately in the replicated tables. If
+ * the archive is not {@linkplain #isEnabled enabled} for a room, archive queries are answered from that history.
+ * Thread-safe.
  */
 public final class RoomArchive {
-    /** A larger message does not fit into one log command twice, as an event and as a record. */
+    /**
+     * The largest message that is broadcast and archived by a single log command. The command contains the message
+     * twice, as a room event and as an archive record, so a larger message is archived by a separate command.
+     */
     private static final int MAX_ATOMIC_CONTENT_BYTES = 224 * 1024;
 
-    /** The copying of a room's history into its archive, which each process does once per room. */
+    /**
+     * Tracks the copying of a room's discussion history into its archive, so that this process does it only once per
+     * room.
+     */
     private record HistoryImport(String salt, CompletableFuture<?> done) {}
 
     private final Store store;
@@ -57,12 +64,18 @@ public final class RoomArchive {
         this.monitor = new TaskMonitor("room-archive", services.registry());
     }
 
-    /** Returns the name of a room's archive. It includes the room's identity, so a later room at the address has its own. */
+    /**
+     * Returns the name of a room's archive. The name includes the room's unique identity, so a later room at the same
+     * address gets a separate archive.
+     */
     public static ArchiveName nameOf(String address, Room room) {
         return new ArchiveName(address, "room " + room.identity());
     }
 
-    /** Returns the entry that places a message in a room's archive, where queries find it by its occupant JID. */
+    /**
+     * Returns the key under which a message is stored: the room's archive, and the sender's occupant JID, by which
+     * queries can filter.
+     */
     public static ArchiveEntry entryOf(String address, Room room, HistoryEntry message) {
         String nick = message.message().nick();
         return new ArchiveEntry(nameOf(address, room), nick.isEmpty() ? address : address + "/" + nick);
@@ -72,7 +85,10 @@ public final class RoomArchive {
         return store;
     }
 
-    /** Returns whether the room can have an archive in the store. Meetings and the rooms around them cannot. */
+    /**
+     * Returns whether the room can have a persistent archive. Jitsi rooms, such as meetings, lobbies and breakout
+     * rooms, cannot.
+     */
     public boolean isSupported(LiveRoom live) {
         return store.isAvailable() && !rooms.hasRules(live.address().domain());
     }
@@ -83,15 +99,17 @@ public final class RoomArchive {
         return room != null && room.archived() && isSupported(live) && Setting.ARCHIVES_OFF.get(tables) == null;
     }
 
-    /** Returns whether {@link #add} puts a message into the change itself. */
+    /**
+     * Returns whether the message is small enough for {@link #add} to archive it in the same commit that broadcasts it.
+     */
     public static boolean isAtomic(HistoryEntry entry) {
         return entry.message().content().length <= MAX_ATOMIC_CONTENT_BYTES;
     }
 
     /**
-     * Adds a message to the change that broadcasts it, if the room is archived.
+     * If the room is archived, adds the write that archives a message to the change that broadcasts the message.
      *
-     * @return the entry with its archive ID, or the unchanged entry
+     * @return the entry with its archive ID, or the unchanged entry if the room is not archived
      */
     public HistoryEntry add(Change.Builder change, LiveRoom live, HistoryEntry entry) throws RoomException {
         Room room = live.room();
@@ -107,7 +125,7 @@ public final class RoomArchive {
             if (isAtomic(entry)) {
                 write.addTo(change);
             } else {
-                monitor.watch(tables.commit(write.toChange())); // This precedes the change in the log.
+                monitor.watch(tables.commit(write.toChange())); // This commit enters the log before the broadcast.
             }
         } catch (StoreException refused) {
             throw new RoomException(ArchiveResults.error(refused));
@@ -115,7 +133,7 @@ public final class RoomArchive {
         return entry.withArchiveId(id);
     }
 
-    /** Adds the replacement of an archived message with its tombstone. */
+    /** Adds a write to {@code change} that replaces an archived message with its tombstone. */
     void replace(Change.Builder change, LiveRoom live, Room room, String id, HistoryEntry tombstone)
             throws RoomException {
         try {
@@ -127,7 +145,10 @@ public final class RoomArchive {
         }
     }
 
-    /** Removes a message that was committed but not broadcast. Every node does so, on the thread that applies the log. */
+    /**
+     * Removes a message from the archive that was committed but then not broadcast, such as a duplicate. Every node
+     * calls this, on the thread that applies the log.
+     */
     public void remove(LiveRoom live, String id) {
         Room room = live.room();
         if (room != null && !id.isEmpty() && store.isAvailable()) {
@@ -164,8 +185,8 @@ public final class RoomArchive {
     }
 
     /**
-     * Copies the history messages that the archive lacks into it, with their IDs and times. They come from an earlier
-     * release, or from a time when archiving was off. Copying a message again changes nothing.
+     * Copies messages from the room's discussion history into its archive, keeping their IDs and times. This covers
+     * messages that were sent under an earlier release or while archiving was off. The operation is idempotent.
      */
     public CompletionStage<?> importHistory(LiveRoom live, Room room) {
         HistoryImport known = imports.get(live.address());
@@ -187,7 +208,10 @@ public final class RoomArchive {
         return done;
     }
 
-    /** Forgets that a room's history has been copied, because the room has ended or has a new unarchived message. */
+    /**
+     * Makes the next {@link #importHistory} copy the room's history into its archive again. Called when the room has
+     * ended, or when a message was added to its history without being archived.
+     */
     public void forgetImport(BareJid room) {
         if (!imports.isEmpty()) {
             imports.remove(room);

@@ -27,22 +27,25 @@ public final class RoomCostModel {
      */
     static final String CREATORS = RoomStore.TABLE_PREFIX + "creator";
 
-    /** A larger event row is replaced by an empty one as soon as it has been delivered. */
+    /**
+     * The largest row of room events that is left in the replicated table. A larger row is replaced by an empty one as
+     * soon as its events have been delivered.
+     */
     public static final int MAX_STORED_EVENT_BYTES = 1 << 10;
 
     private static final int ROW_OVERHEAD_BYTES = 300;
     private static final int OCCUPANT_OVERHEAD_BYTES = 900;
     private static final int ROOM_OVERHEAD_BYTES = 1_500;
 
-    // An occupant is charged for at least this much when it joins, so that usual presence updates never need more
-    // memory.
+    // An occupant's presence counts as at least this many bytes from the time it joins. Typical presence updates then
+    // need no additional memory, so they are never refused.
     private static final int PREPAID_OCCUPANT_BYTES = 384;
     private static final int PREPAID_PARTICIPANT_BYTES = 2_304;
 
     /**
-     * The owner of a memory quota that rows of rooms count against.
+     * A user or room that has a memory quota, which the stored rows of rooms count against.
      *
-     * @param name a bare JID, the domain of a call bridge, or the address of a room that is charged for itself
+     * @param name a bare JID, the domain of a call bridge, or the address of a room that has its own quota
      */
     public record Payer(String name, RoomPool pool) {}
 
@@ -70,7 +73,10 @@ public final class RoomCostModel {
         change.put(CREATORS, room.toString(), creator.bare().toString().getBytes(StandardCharsets.UTF_8));
     }
 
-    /** Returns the creator of a room. A room from an earlier release has none, so its first owner stands in. */
+    /**
+     * Returns the creator of a room. Earlier releases did not record the creator, so for their rooms the first owner is
+     * returned.
+     */
     public static @Nullable String creator(Tables tables, String address, @Nullable Room room) {
         Row row = tables.get(CREATORS, address);
         if (row != null) {
@@ -112,7 +118,10 @@ public final class RoomCostModel {
         return new Payer(name, rules.isServiceAccount(user) ? RoomPool.RESERVED : RoomPool.ACCOUNTS);
     }
 
-    /** Returns the owner of the quota that the rows of a room as a whole count against. */
+    /**
+     * Returns whose memory quota a room's own rows count against, as opposed to the rows of its occupants and messages.
+     * This is usually the room's creator, or the room itself if it is a meeting.
+     */
     Payer ofRoom(String address, @Nullable Room room) {
         if (isMeeting(address)) {
             return new Payer(address, RoomPool.MEETINGS);
@@ -121,8 +130,8 @@ public final class RoomCostModel {
         Jid jid = creator == null ? null : Jid.parse(creator);
         Payer payer = jid == null ? new Payer(address, RoomPool.ANONYMOUS) : ofUser(address, jid);
         boolean persistent = room != null && room.config().persistent();
-        // A persistent room that has no creator, or an anonymous one, is charged to itself in the pool of accounts,
-        // because it is kept for the accounts that are affiliated with it.
+        // A persistent room whose creator is unknown or anonymous gets its own quota in the memory pool for accounts,
+        // because the room is kept for the sake of the accounts that are affiliated with it.
         return persistent && payer.pool().isAnonymous() ? new Payer(address, RoomPool.ACCOUNTS) : payer;
     }
 
@@ -138,8 +147,8 @@ public final class RoomCostModel {
     }
 
     /**
-     * Returns the memory charged for a room's row. It covers the room's event row, and the affiliations, which take
-     * about three times as much when decoded.
+     * Returns the memory that a room's row counts as. The estimate includes the room's event row, and the decoded
+     * affiliations, which take about three times their stored size.
      */
     static Charge room(String key, byte[] value, boolean persistent, Payer payer) {
         long bytes = ROOM_OVERHEAD_BYTES + MAX_STORED_EVENT_BYTES + 3L * key.length() + 4L * value.length;

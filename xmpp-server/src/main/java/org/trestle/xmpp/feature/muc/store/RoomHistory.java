@@ -51,8 +51,9 @@ public final class RoomHistory {
     }
 
     /**
-     * Builds the groupchat message of a row that is being applied, without a recipient. In an archived room, a message that
-     * is not archived has no stanza ID, because clients continue their archive queries after the last ID that they saw.
+     * Builds the groupchat message, without a recipient, for an event that is being applied from the log. If the room
+     * has an archive but this message is not stored in it, the message gets no stanza ID. Clients resume archive
+     * queries from the last ID that they received, so that ID must exist in the archive.
      */
     public Message liveMessage(LiveRoom live, GroupMessage event, Row row, String archiveId) {
         if (!archiveId.isEmpty()) {
@@ -102,7 +103,8 @@ public final class RoomHistory {
         Map<Long, Integer> rowsPerIndex = new HashMap<>();
         rows.forEach(row -> rowsPerIndex.merge(row.version(), 1, Integer::sum));
         for (Row row : rows) {
-            // All messages that were restored from a backup share one log index.
+            // A message's ID is derived from its log index. Messages that were restored from a backup all share one
+            // index, so their IDs also depend on the row key.
             boolean shared = rowsPerIndex.getOrDefault(row.version(), 0) > 1;
             String id = shared ? id(row.version(), row.key()) : id(row.version());
             HistoryEntry stored = HistoryEntry.decode(row.value());
@@ -132,8 +134,8 @@ public final class RoomHistory {
     }
 
     /**
-     * Returns the most recent messages, up to the room's history length, without those whose senders the room's rules
-     * currently hide from the reader.
+     * Returns the most recent messages, up to the room's history length. Messages are omitted if the room's rules
+     * currently hide their sender from the reader.
      */
     private List<Entry> visibleTo(LiveRoom live, Jid reader) {
         Room room = live.room();
@@ -183,8 +185,8 @@ public final class RoomHistory {
     }
 
     /**
-     * Returns the archive, oldest first. A sender who was anonymous at the time stays anonymous, unless the reader
-     * {@code moderates}.
+     * Returns the room's history as archive results, oldest first. A message that was sent while the room was
+     * semi-anonymous includes its sender's real JID only if {@code moderates} is true.
      */
     public List<ArchivedMessage> archive(LiveRoom live, Room room, Jid reader, boolean moderates) {
         return visibleTo(live, reader).stream()
@@ -192,7 +194,10 @@ public final class RoomHistory {
                 .toList();
     }
 
-    /** Returns one message of the archive, as described at {@link #archive}. */
+    /**
+     * Converts one stored message into an archive result, and hides the sender's real JID as described at
+     * {@link #archive}.
+     */
     public static ArchivedMessage archived(
             LiveRoom live, Room room, String id, HistoryEntry stored, boolean moderates) {
         boolean showJid = moderates || (room.config().nonAnonymous() && stored.nonAnonymous());
@@ -208,10 +213,10 @@ public final class RoomHistory {
     }
 
     /**
-     * Retracts a message. This also works for a message that has left the history, because clients still show it.
-     * Nothing is written if the message is known to be retracted already.
+     * Retracts a message. This also works for a message that is no longer in the room's history, because clients may
+     * still display it. Nothing is written if the message is known to be retracted already.
      *
-     * @param archived the message as the store has it, or null if it is not there
+     * @param archived the message from the room's persistent archive, or null if it is not there
      */
     public void retract(
             Change.Builder change, LiveRoom live, Room room, Retraction retraction, @Nullable HistoryEntry archived)
@@ -261,7 +266,10 @@ public final class RoomHistory {
         }
     }
 
-    /** Occupants cannot send this element, because the room removes it from their messages. */
+    /**
+     * Returns whether the entry is the tombstone of a retracted message. Occupants cannot forge a tombstone, because
+     * the room removes the {@code retracted} element from their messages.
+     */
     private static boolean isTombstone(HistoryEntry entry) {
         return Payload.of(entry.message().content()).hasChild("retracted", "urn:xmpp:message-retract:1");
     }

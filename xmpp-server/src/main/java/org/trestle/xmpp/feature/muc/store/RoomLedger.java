@@ -41,7 +41,10 @@ public final class RoomLedger {
 
     public record RowId(String table, String key) {}
 
-    /** The rows of one room address. They may outlive the room until the cleanup has removed them. */
+    /**
+     * The memory accounting for the rows of one room address. Rows can remain after the room has ended, until the
+     * cleanup removes them.
+     */
     private static final class Entry {
         final Map<RowId, Charge> rows = new HashMap<>();
         Payer payer;
@@ -54,7 +57,7 @@ public final class RoomLedger {
         }
     }
 
-    /** A caller holds this lock to combine several calls. */
+    /** Guards the ledger's state. Callers also hold it to make several calls atomic. */
     final Object lock = new Object();
 
     private final Tables tables;
@@ -71,8 +74,8 @@ public final class RoomLedger {
     }
 
     /**
-     * Starts to follow the tables. Must be called after {@link RoomStore#follow}, because the ledger reads the rooms
-     * that the store has decoded.
+     * Starts watching the replicated tables. Must be called after {@link RoomStore#follow}, because the ledger reads
+     * the rooms that the store has decoded.
      */
     public Subscription follow() {
         List<Subscription> watches = new ArrayList<>();
@@ -105,7 +108,10 @@ public final class RoomLedger {
         }
     }
 
-    /** Charges all rows of a room again if its payer or the rules of its domain have changed. */
+    /**
+     * Recomputes the memory accounting for all rows of a room, if the room now counts against a different quota, or has
+     * become or ceased to be a meeting.
+     */
     public void review(String address) {
         synchronized (lock) {
             Entry entry = rooms.get(address);
@@ -131,8 +137,8 @@ public final class RoomLedger {
     }
 
     /**
-     * Updates the charge of one row. The row is read from the table again, so change notifications and the initial scan
-     * may overlap in any order.
+     * Recomputes the memory that one row counts as. The row is read from the table again, so the result is correct in
+     * whatever order change notifications and the initial scan arrive.
      */
     private void update(String address, Entry entry, RowId id) {
         Row row = tables.get(id.table(), id.key());
@@ -175,14 +181,15 @@ public final class RoomLedger {
                 ? null
                 : entry.rows.get(new RowId(RoomStore.OCCUPANTS, address + "/" + occupant.keySuffix()));
         if (occupantCharge != null) {
-            // The sender is usually still an occupant, so this avoids parsing a JID for each message.
+            // Use the quota of the sender's occupant row. This is the common case, and avoids parsing a JID for each
+            // message.
             return occupantCharge.payer();
         }
         Jid sender = stored.sender().isEmpty() ? null : Jid.parse(stored.sender());
         return sender == null ? entry.payer : costModel.ofUser(address, sender);
     }
 
-    /** Adds a charge if {@code sign} is 1, and removes it if it is -1. */
+    /** Adds a row's memory to the totals if {@code sign} is 1, and subtracts it if {@code sign} is -1. */
     void add(Charge charge, int sign) {
         synchronized (lock) {
             pools.merge(charge.payer().pool(), sign * charge.bytes(), Long::sum);
@@ -236,7 +243,7 @@ public final class RoomLedger {
         }
     }
 
-    /** Returns the charges of one pool by row. */
+    /** Returns the memory charged for each row that counts against this pool. */
     public Map<RowId, Charge> charges(RoomPool pool) {
         synchronized (lock) {
             Map<RowId, Charge> charges = new HashMap<>();

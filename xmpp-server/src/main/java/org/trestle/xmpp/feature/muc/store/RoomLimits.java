@@ -82,9 +82,10 @@ public final class RoomLimits {
     }
 
     /**
-     * Refuses a new occupant if the room has reached the server's limit, which counts sessions.
+     * Refuses a new occupant if the room has reached the server-wide occupant limit. Each session counts as one
+     * occupant.
      *
-     * @return whether the join must conflict with concurrent joins, because it takes one of the last places
+     * @return whether the room is nearly full, in which case the caller must serialize this join with concurrent joins
      */
     public boolean checkOccupants(LiveRoom live, Room room, Jid user) throws RoomException {
         if (quota.isReserved(live, user)) {
@@ -97,7 +98,7 @@ public final class RoomLimits {
             max += EXTRA_ADMINISTRATORS;
         } else if (temporary && !quota.isChargedToAnonymous(live)) {
             max -= max
-                    / 10; // A tenth of the occupant limit of an account's room is reserved for users with an account.
+                    / 10; // Anonymous users and guests may fill only 90% of a room that an account created.
         }
         long present = rules.areMeetings()
                 ? live.occupants().stream()
@@ -105,7 +106,8 @@ public final class RoomLimits {
                         .count()
                 : live.occupants().size();
         boolean contended = max - present <= CONTENDED_PLACES;
-        // A pending join may already have been applied. Counting it twice must not make the room appear full.
+        // Count joins that are still being committed, minus a margin. Some of them may already be among the present
+        // occupants, and counting those twice must not make the room appear full.
         long pending = Math.max(0, quota.pendingJoins(live) - CONTENDED_PLACES);
         RoomException.when(present + pending >= max, Condition.SERVICE_UNAVAILABLE, "this room is full");
         return contended;
