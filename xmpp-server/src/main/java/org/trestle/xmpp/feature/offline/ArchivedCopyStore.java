@@ -14,9 +14,15 @@ import org.trestle.xmpp.feature.OfflineCopyStore;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.Message;
 
-/** Keeps the copies of archived messages in the {@link OfflineStore}, under the same limits as other messages. */
+/**
+ * Stores the offline copies of archived messages in the {@link OfflineStore}, under the same limits as other offline
+ * messages.
+ */
 final class ArchivedCopyStore implements OfflineCopyStore {
-    /** A larger message does not fit into one log command three times: for both archives and as a copy. */
+    /**
+     * The largest message whose offline copy is stored by the same log command that archives it. That command can
+     * contain the message three times: for the sender's archive, for the recipient's archive, and as the offline copy.
+     */
     private static final int MAX_ATOMIC_PAYLOAD_BYTES = 128 * 1024;
 
     private final FeatureContext context;
@@ -63,7 +69,8 @@ final class ArchivedCopyStore implements OfflineCopyStore {
             }
         }
         if (!keys.isEmpty()) {
-            // If the deletion fails, the client gets the copies and recognizes them by their IDs.
+            // A failed deletion is harmless: the client then also receives the offline copies, and recognizes them as
+            // duplicates by their stanza IDs.
             store.remove(keys);
         }
     }

@@ -30,13 +30,14 @@ import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * Delivers an account's offline messages to one of its sessions. The session claims them in the replicated state, so
- * that no other session receives them at the same time. They are deleted once the client has shown that it has read
- * them: it acknowledges them (XEP-0198), sends something a while later, or closes its stream gracefully. A client that
- * stays silent is pinged (XEP-0199). If the session ends before that, the next session receives the messages.
+ * Delivers an account's offline messages to one of its sessions. The session first records a claim in the replicated
+ * state, so that no other session receives the messages at the same time. The messages are deleted once there is
+ * evidence that the client has received them: it acknowledges them (XEP-0198), sends any data a few seconds later, or
+ * closes its stream gracefully. A client that stays silent is pinged (XEP-0199). If the session ends without such
+ * evidence, the account's next session receives the messages.
  */
 final class OfflineDelivery implements Directory.Listener {
-    /** The prefix of the IDs of the pings. */
+    /** The ID prefix of the pings that check whether a client has received its offline messages. */
     static final String PING_ID_PREFIX = "offline";
 
     /**
@@ -46,13 +47,13 @@ final class OfflineDelivery implements Directory.Listener {
 
     private static final Element PING = Element.of("ping", "urn:xmpp:ping").build();
 
-    /** How often a session is checked while it has not confirmed its messages. */
+    /** The interval between checks of whether a client has confirmed the offline messages that it was sent. */
     private static final Duration CHECK_INTERVAL = Duration.ofSeconds(5);
 
     /**
-     * The check interval for a session with stream management (XEP-0198), whose client is asked for an acknowledgement
-     * every second. The interval is short because acknowledged messages are deleted only at the next check. If the node
-     * fails before then, the account's next session receives them again.
+     * The interval between checks of whether a client with stream management (XEP-0198) has acknowledged its offline
+     * messages. Such a client is asked for an acknowledgement every second. The interval is short because the messages
+     * are deleted only at the next check, and would be delivered again if the node failed before then.
      */
     private static final Duration MANAGED_CHECK_INTERVAL = Duration.ofMillis(1200);
 
@@ -60,8 +61,8 @@ final class OfflineDelivery implements Directory.Listener {
     private static final Duration BACKPRESSURE_DELAY = Duration.ofMillis(200);
 
     /**
-     * Input that arrives at least this long after the messages were sent shows that the client was still there to read
-     * them.
+     * If the client sends any data at least this long after it was sent its offline messages, it is assumed to have
+     * received them.
      */
     private static final Duration READ_DELAY = Duration.ofSeconds(3);
 
@@ -85,7 +86,7 @@ final class OfflineDelivery implements Directory.Listener {
 
         int count;
 
-        /** Numbers the scheduled checks. Only the latest one runs. */
+        /** Counts the scheduled confirmation checks, so that a check can tell that a newer one has superseded it. */
         int checks;
 
         SessionDelivery(ClientSession session) {
@@ -151,8 +152,10 @@ final class OfflineDelivery implements Directory.Listener {
     }
 
     /**
-     * Sends the offline messages ahead of an archived one. The log can deliver that message as soon as the directory
-     * lists the session as available, which is before the session has handled its own presence. Runs on its event loop.
+     * Sends a session its offline messages before it receives an archived message from the replicated log, so that they
+     * stay in order. This is needed because the log delivers to a session as soon as the session directory lists it as
+     * available, which can be before the session has finished handling its initial presence. Runs on the session's
+     * event loop.
      */
     void beforeLogDelivery(ClientSession session) {
         if (session.presence() == null && !session.isRestoring()) {
@@ -182,8 +185,8 @@ final class OfflineDelivery implements Directory.Listener {
     }
 
     /**
-     * Returns whether exactly one session of the account can receive offline messages. That session need not wait for
-     * its claim to be committed before it is sent the messages.
+     * Returns whether exactly one session of the account can receive offline messages. If so, the messages are sent at
+     * once, without waiting for the commit that reserves them for that session.
      */
     private boolean isAlone(String account) {
         return directory.bindings(account).stream()
@@ -201,7 +204,7 @@ final class OfflineDelivery implements Directory.Listener {
             deliveries.remove(session.id());
         } else {
             if (now.sent.isEmpty() && isAlone(account)) {
-                send(session, account, now); // Offline messages must precede live ones.
+                send(session, account, now); // Send at once, so that no live message overtakes the offline ones.
             }
             now.busy = true;
             byte[] id = session.id().getBytes(StandardCharsets.UTF_8);
@@ -211,8 +214,8 @@ final class OfflineDelivery implements Directory.Listener {
                     .whenComplete((outcome, failed) -> session.onLoop(() -> {
                         now.busy = false;
                         if (failed == null) {
-                            // Check again even if another session won the claim, because that session may have ended
-                            // since.
+                            // Retry the delivery even if another session reserved the offline messages first, because
+                            // that session may have ended since.
                             available(session);
                         } else {
                             deliveries.remove(session.id());
@@ -222,8 +225,8 @@ final class OfflineDelivery implements Directory.Listener {
     }
 
     /**
-     * Sends the messages that have not been sent yet. They are sent in one pass while the stream is writable, so that
-     * live messages follow them.
+     * Sends the offline messages that have not been sent yet. As long as the stream is writable, they are all sent in
+     * one pass, so that no live message overtakes them.
      */
     private void send(ClientSession session, String account, SessionDelivery now) {
         Set<String> sent = new LinkedHashSet<>(now.sent);
@@ -269,7 +272,10 @@ final class OfflineDelivery implements Directory.Listener {
                 }));
     }
 
-    /** Runs some time after the last send. It sends further messages, or checks whether the client has read them. */
+    /**
+     * Continues a delivery after a delay. It sends any remaining offline messages; if there are none, it checks whether
+     * the client has confirmed them.
+     */
     private void proceed(ClientSession session, String account, SessionDelivery now) {
         boolean all =
                 now.sent.containsAll(store.of(account).stream().map(Row::key).toList());
@@ -297,8 +303,8 @@ final class OfflineDelivery implements Directory.Listener {
         if (kept == null || route.applyFilters(kept.message(), null) != null) {
             return true;
         }
-        // The message is flagged as a copy, because copies are not rerouted when a session ends. The message stays in
-        // the store until the client has confirmed it.
+        // Mark the message as a copy, so that it is not rerouted if the session ends. Rerouting is unnecessary, because
+        // the message stays in offline storage until the client has confirmed it.
         boolean accepted =
                 session.deliver(kept.delivered(), null, true, null, StanzaOrigin.none()) == Endpoint.Delivery.ACCEPTED;
         if (accepted) {
@@ -341,7 +347,10 @@ final class OfflineDelivery implements Directory.Listener {
                 }));
     }
 
-    /** Releases the claim when no messages are left. A message that is stored later starts a new delivery. */
+    /**
+     * Ends the delivery when no offline messages are left, and deletes the row that reserved them for this session. A
+     * message that is stored later starts a new delivery.
+     */
     private void finish(ClientSession session, String account) {
         deliveries.remove(session.id());
         Row row = tables.get(CLAIMS, account);

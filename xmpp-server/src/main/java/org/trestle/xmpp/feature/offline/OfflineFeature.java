@@ -41,7 +41,10 @@ public final class OfflineFeature implements Feature {
             "the recipient is offline, and the server has no room to store the message",
             null);
 
-    /** The length of a stanza ID that is assigned for offline storage alone. The IDs of archived messages are longer. */
+    /**
+     * The length of the stanza ID of a message that is only stored offline. An archived message has a longer ID, so the
+     * length tells the two kinds apart.
+     */
     private static final int UNARCHIVED_ID_CHARS = 16;
 
     private final OfflineLimits limits;
@@ -87,7 +90,9 @@ public final class OfflineFeature implements Feature {
         gauge(context, Gauge.builder("xmpp.offline.messages", store, OfflineStore::messages));
     }
 
-    /** Removes the gauge on shutdown, because a restarted XMPP service registers its own. */
+    /**
+     * Registers a gauge, and removes it when the XMPP service stops, because a restarted service registers a new one.
+     */
     private static void gauge(FeatureContext context, Gauge.Builder<OfflineStore> builder) {
         MeterRegistry registry = context.services().registry();
         Gauge gauge = builder.register(registry);
@@ -109,7 +114,8 @@ public final class OfflineFeature implements Feature {
         }
         boolean dated = sender == null && message.child("delay", "urn:xmpp:delay") != null;
         String stanzaId = stanzaId(message, account);
-        // An archived message arrives here if the session that it was delivered to has ended.
+        // Recognize an archived message by its longer ID. Such a message is rerouted here if the session that it was
+        // delivered to ended before receiving it.
         boolean archived = stanzaId != null && stanzaId.length() > UNARCHIVED_ID_CHARS;
         CompletionStage<Tables.Outcome> kept = store.add(
                 account,
@@ -145,10 +151,16 @@ public final class OfflineFeature implements Feature {
     }
 
     /**
-     * Returns whether the sender is an anonymous user or a guest. Every room occupant counts as one, because the
-     * occupant's address does not show the kind of account. A room's own address does not, because the room marks the
-     * messages that it sends on behalf of such users as not to be stored. A user of another server counts as one too, unless the recipient has approved
-     * that user's subscription.
+     * Returns whether a message counts against the smaller offline quota for untrusted senders. These senders are:
+     *
+     * <ul>
+     * <li>anonymous users and guests;
+     * <li>room occupants, because an occupant JID does not show the kind of account;
+     * <li>users of other servers, unless the recipient has approved their subscription.
+     * </ul>
+     *
+     * <p>A room's bare JID is trusted, because the room adds a {@code no-store} hint to the messages that it sends on
+     * behalf of anonymous users and guests.
      */
     static boolean isRestricted(FeatureContext context, Message message) {
         FeatureServices services = context.services();
@@ -164,9 +176,8 @@ public final class OfflineFeature implements Feature {
     }
 
     /**
-     * Returns whether an error could still reach the sender. That may be impossible because the sender has
-     * disconnected, or because this node is stopping or has lost its quorum. This node then remains responsible for the
-     * message and must retry storing it.
+     * Returns whether an error can still reach the sender. It cannot if the sender has disconnected, or if this node is
+     * stopping or has lost its quorum. In that case, the caller must retry storing the message instead of bouncing it.
      */
     private boolean canBounce(@Nullable StanzaSource sender, FeatureContext context) {
         return sender instanceof Endpoint endpoint

@@ -13,11 +13,15 @@ package org.trestle.xmpp.feature.offline;
 record OfflineLimits(int messages, int bytes, long total, long inFlight) {
     static final OfflineLimits DEFAULT = new OfflineLimits(200, 1024 * 1024, 128L * 1024 * 1024, 8L * 1024 * 1024);
 
-    // Messages from anonymous users and guests have their own quota for each account, on top of the account's.
+    // The maximum number of offline messages per account from anonymous users and guests. These messages do not count
+    // against the account's normal quota.
     static final int RESTRICTED_MESSAGES = 20;
     static final int RESTRICTED_BYTES = 64 * 1024;
 
-    /** Messages from anonymous users, and messages from or to guests, may use this percentage of the total. */
+    /**
+     * Offline messages from anonymous users, and those from or to guests, may together use this percentage of the total
+     * offline storage.
+     */
     static final int RESTRICTED_PERCENT = 10;
 
     /** The maximum payload of a stored message in bytes, which is what fits into a row. */

@@ -29,8 +29,8 @@ import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.jid.BareJid;
 
 /**
- * Stores offline messages, one per row. The key is the account, a slash and the message's stanza ID, so a message that
- * returns from the queue of a failed session is not stored twice. Thread-safe.
+ * Stores offline messages, one per row. The key is the account, a slash and the message's stanza ID. A message is
+ * therefore not stored twice if it is rerouted from the queue of a failed session. Thread-safe.
  */
 final class OfflineStore {
     static final String TABLE = Accounts.DATA_TABLE_PREFIX + "offline";
@@ -68,7 +68,7 @@ final class OfflineStore {
     private final OfflineLimits limits;
     private final Map<Quota, InFlight> inFlight = new ConcurrentHashMap<>();
     private final AtomicLong inFlightBytes = new AtomicLong();
-    // The size of each row, from which the totals are maintained.
+    // The size of each stored message, by row key. It is needed to update the totals when a row changes.
     private final Map<String, Size> sizes = new ConcurrentHashMap<>();
     private final AtomicLong total = new AtomicLong();
     /** The bytes of stored messages, and of those in flight, that involve an anonymous user or a guest. */
@@ -111,7 +111,10 @@ final class OfflineStore {
         return key.substring(0, key.indexOf('/'));
     }
 
-    /** Reloads the current row from the table, because reads and change events may arrive in any order. */
+    /**
+     * Updates the size totals for one stored message. The row is read from the table again, because the initial scan
+     * and change events may arrive in any order.
+     */
     private void measure(String key) {
         sizes.compute(key, (same, old) -> {
             Row row = tables.get(TABLE, key);
@@ -211,7 +214,8 @@ final class OfflineStore {
         byte[] value = message.encode();
         Quota quota = new Quota(account.toString(), message.restricted());
         Size size = size(quota.account(), value);
-        // A state that is full would reject the whole change.
+        // Omit the offline copy if the replicated state has no room for it, because the caller's whole change would
+        // otherwise be rejected.
         if (!tables.admits(Resource.STATE_MESSAGES, Priority.ANONYMOUS) || reserve(quota, size) != Capacity.YES) {
             return null;
         }

@@ -35,7 +35,10 @@ public final class OfflineTransfer {
                 .toList();
     }
 
-    /** Stores a message, unless it is there already. The stage fails with a {@link StanzaErrorException} at the account's limit. */
+    /**
+     * Stores an offline message, unless it is already stored. The stage fails with a {@link StanzaErrorException} if
+     * the account has reached its limit of offline messages.
+     */
     public CompletionStage<?> add(BareJid account, Message message, Instant time) {
         byte[] value = new OfflineMessage(message, time, message.child("delay", "urn:xmpp:delay") != null).encode();
         List<Row> rows = rows(account);

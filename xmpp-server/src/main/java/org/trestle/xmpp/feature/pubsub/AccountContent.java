@@ -34,18 +34,22 @@ import org.trestle.xmpp.stanza.StanzaErrorException;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * Reads and writes the PEP nodes, the vCard and the private XML of an account without a session, for imports, exports and
- * directories. Connected clients are not notified of the writes, except for the avatar hash in presence. Thread-safe.
+ * Reads and writes an account's PEP nodes, vCard and private XML without needing a client session. It is used for
+ * imports, exports and user directories. Connected clients are not notified of the writes, except for the avatar hash
+ * in presence. Thread-safe.
  *
- * <p>A stage fails with a {@link StanzaErrorException} or a {@link org.trestle.store.StoreException} whose message says what
- * was refused, or with the failure of the commit. Import the vCard first, then the private XML, and the nodes last, because
- * the first two are converted to nodes. The caller must make sure that the account exists.
+ * <p>A stage fails with a {@link StanzaErrorException} or a {@link org.trestle.store.StoreException} whose message says
+ * what was refused, or with the failure of the commit. Import the vCard first, then the private XML, and the PEP nodes
+ * last, because the first two are converted to PEP nodes. The caller must make sure that the account exists.
  */
 public final class AccountContent {
-    /** The payload bytes after which an import starts another command. One more item still fits in the write. */
+    /**
+     * An import starts a new log command when the items in the current one have reached this size. The value leaves
+     * room for the item that crosses the limit.
+     */
     private static final int MAX_BATCH_BYTES = 128 * 1024;
 
-    /** The bytes that the key and the header of an item take at most, roughly. */
+    /** An approximate upper bound on the bytes that an item's key and header add to its payload. */
     private static final int ITEM_OVERHEAD_BYTES = 1024;
 
     /** A node with its items, oldest first. */
@@ -54,7 +58,7 @@ public final class AccountContent {
     private final PubSubStore store;
     private final Executor executor;
 
-    /** Creates the interface. {@code executor} parses and serializes the data. */
+    /** @param executor parses and serializes the data */
     public AccountContent(Cluster cluster, Store store, Timers timers, Executor executor) {
         this.store = new PubSubStore(cluster, store, timers);
         this.executor = executor;
@@ -86,7 +90,10 @@ public final class AccountContent {
         return write(account, transaction -> AccountVCard.write(transaction, vcard));
     }
 
-    /** Replaces the given children of the vcard-temp element and keeps all others, including the photo unless one is given. */
+    /**
+     * Merges the children of {@code vcard} into the stored vcard-temp element. Stored children with the same name are
+     * replaced, and all others, including the photo, are kept.
+     */
     public CompletionStage<Void> mergeVCard(BareJid account, Element vcard) {
         return write(account, transaction -> {
             Element stored = AccountVCard.read(transaction, node -> true);

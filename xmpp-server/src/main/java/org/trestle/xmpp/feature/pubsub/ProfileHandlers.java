@@ -75,7 +75,10 @@ record ProfileHandlers(FeatureContext context, AccountRequestRunner runner) {
         runner.run(request, transaction -> Optional.of(PrivateXml.get(transaction, request.element())));
     }
 
-    /** Others get the same error for an account without a vCard as for one that does not exist (XEP-0054 3.3). */
+    /**
+     * Answers a vCard request. A requester other than the owner gets the same error whether the account has no vCard or
+     * does not exist (XEP-0054 3.3).
+     */
     private void getVCard(
             IqRequest request, BiFunction<AccountTransaction, Predicate<PubSubNode>, @Nullable Element> reader) {
         Jid sender = AccountRequestRunner.sender(request);

@@ -8,7 +8,9 @@ import org.trestle.xmpp.jid.Jid;
 
 /** Lists and deletes nodes on behalf of an operator, regardless of their access rules. Thread-safe. */
 public interface PubSubAdministration {
-    /** The size and audience of a node. {@code creator} is the account to whose quota the node counts. */
+    /**
+     * A summary of a pubsub node for an operator. {@code creator} is the account whose quota the node counts against.
+     */
     record NodeSummary(String name, BareJid creator, String accessModel, int items, long bytes, int subscriptions) {}
 
     /** Returns the nodes of an account (PEP) or of a service domain, largest first. */

@@ -30,10 +30,12 @@ import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Presence;
 
 /**
- * Builds and connects PEP, the publish-subscribe service, vCards and private XML. They are one feature because vCards and
- * bookmarks are stored in PEP nodes. All of them are offered only when every member of the cluster has a store.
+ * Builds and connects PEP, the publish-subscribe service, vCards and private XML. They are one feature because vCards
+ * and bookmarks are stored in PEP nodes. All of them are offered only when every cluster node runs a release with the
+ * persistent store.
  *
- * <p>Of XEP-0060, collection nodes, subscription options and the access model "authorize" are not implemented.
+ * <p>These parts of XEP-0060 are not implemented: collection nodes, subscription options and the access model
+ * "authorize".
  */
 public final class PubSubFeature implements Feature {
     static final List<Scope> ACCOUNT_SCOPES = List.of(Scope.ACCOUNT, Scope.SUBSCRIBER, Scope.STRANGER);

@@ -56,7 +56,7 @@ public final class StoredPubSubAdministration implements PubSubAdministration {
     }
 
     private static List<NodeSummary> summaries(AccountTransaction transaction, Jid service) {
-        transaction.list(""); // One listing serves all nodes.
+        transaction.list(""); // Preload all keys with one query, instead of one query per pubsub node.
         NodeRepository nodes = new NodeRepository(transaction, service);
         return nodes.nodes(name -> true).stream()
                 .map(node -> summary(nodes, node))

@@ -29,21 +29,32 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /**
- * Decides whether a change of a room fits into the memory quotas of the affected users and rooms (the payers), and into
- * their memory pools. The decision is made from the rows that the change writes, so it covers every kind of request. A
- * change that needs no more memory is always admitted; that includes leaving a room and sending a message. Thread-safe.
+ * Decides whether there is memory for a change of a room. The change must fit into the quota of each affected user and
+ * room, and into the shared {@link RoomPool} of their class of users. The check looks only at the rows that the change
+ * writes, so it covers every kind of request. A change that needs no more memory is always admitted; that includes
+ * leaving a room and sending a message. Thread-safe.
  */
 public final class RoomQuota {
-    /** The room history, and users who already occupy much memory, may fill a pool up to this percentage. */
+    /**
+     * When a {@link RoomPool} is fuller than this percentage, messages are no longer added to room histories, and users
+     * who already use much memory are refused more.
+     */
     public static final int OPTIONAL_PERCENT = 70;
 
-    /** New occupants and rooms may fill a pool up to this percentage. The rest is kept for presence updates. */
+    /**
+     * New occupants and rooms are refused when their {@link RoomPool} is fuller than this percentage. The remaining
+     * memory is kept for the presence updates of existing occupants.
+     */
     private static final int NEWCOMER_PERCENT = 90;
 
-    /** Call bridges and the Jitsi focus may use any pool until all pools together reach this percentage. */
+    /**
+     * A change requested by a call bridge or the Jitsi focus is admitted even if its memory pool is full, until all
+     * pools together reach this percentage of the memory for rooms.
+     */
     private static final int RESERVED_PERCENT = 95;
 
-    // A user who stays within these amounts counts as ordinary, and is still served when larger users are refused.
+    // When memory is scarce, a user who uses at most these amounts is still served while users who use more are
+    // refused.
     public static final int SMALL_ANONYMOUS_BYTES = 16 << 10;
     private static final int SMALL_ACCOUNT_BYTES = 128 << 10;
     private static final int SMALL_OCCUPANT_ROW_BYTES = 4 << 10;
@@ -52,7 +63,10 @@ public final class RoomQuota {
     private static final int MAX_MEETING_BYTES = 1 << 20;
     private static final int MAX_ANONYMOUS_HISTORY_MESSAGE_BYTES = 16 << 10;
 
-    /** The memory for all rooms until every member has recorded the size of its heap. */
+    /**
+     * The total memory for rooms that is assumed until every cluster node has recorded its heap size, from which the
+     * real limit is computed.
+     */
     private static final long DEFAULT_CAPACITY_BYTES = 20L << 20;
 
     private final Cluster cluster;
@@ -91,25 +105,28 @@ public final class RoomQuota {
     }
 
     /**
-     * Returns the capacity of all pools together in bytes. It depends on the heaps of the members and on the size of
-     * the rest of the replicated state.
+     * Returns the total memory for rooms in bytes. It depends on the heap sizes of the cluster's nodes, and on the size
+     * of the other replicated state.
      */
     private long capacity() {
         long share = cluster.tables().use(Resource.STATE_ROOMS).limit();
-        // Below feature level 5, the limit for rooms counts only the stored rows, and the memory charged for a row is
-        // about twice its stored size.
+        // Double the limit while the cluster is below feature level 5. At those levels the limit refers to the stored
+        // size of the rows, whereas this class counts their heap usage, which is about twice as large.
         return share == 0 ? DEFAULT_CAPACITY_BYTES : ownShare ? share : 2 * share;
     }
 
     /**
-     * Sets the listener for memory pressure. The listener is called whenever a request finds its pool filled beyond
-     * {@link #OPTIONAL_PERCENT}. It must not block.
+     * Sets the listener that is called whenever a request finds a room memory pool fuller than
+     * {@link #OPTIONAL_PERCENT}. The listener must not block.
      */
     public void onPressure(Consumer<RoomPool> listener) {
         pressure = listener;
     }
 
-    /** Returns the bytes that a pool may use while the other pools keep their current sizes and their guarantees. */
+    /**
+     * Returns the current size limit of a memory pool in bytes. A pool may grow into the memory that the other pools
+     * neither use nor have guaranteed, up to its own maximum.
+     */
     public long limit(RoomPool pool) {
         long percent = capacity() / 100;
         long left = 100 * percent;
@@ -131,7 +148,10 @@ public final class RoomQuota {
         Objects.requireNonNull(refusals.get(pool)).increment();
     }
 
-    /** If {@code exceeded} is true, refuses the request and raises the alarm of the user's memory pool. */
+    /**
+     * If {@code exceeded} is true, throws a {@code resource-constraint} error and counts the refusal for the user's
+     * memory pool, which raises that pool's alarm.
+     */
     void refuseIf(boolean exceeded, LiveRoom live, Jid user, String reason) throws RoomException {
         if (exceeded) {
             throw refusal(costModel.ofUser(live.address().toString(), user).pool(), reason);
@@ -147,7 +167,10 @@ public final class RoomQuota {
         return costModel.isTemporary(user);
     }
 
-    /** Returns whether a user is a call bridge, or a service of Jitsi Meet in one of its rooms. */
+    /**
+     * Returns whether the user's data counts against the reserved memory pool. This applies to call bridges, and to
+     * Jitsi Meet's service accounts in Jitsi rooms.
+     */
     boolean isReserved(LiveRoom live, Jid user) {
         return costModel.ofUser(live.address().toString(), user).pool() == RoomPool.RESERVED;
     }
@@ -156,7 +179,10 @@ public final class RoomQuota {
         return ledger.usage(costModel.ofUser(live.address().toString(), user));
     }
 
-    /** Returns whether the room as a whole is charged to an anonymous user, a guest or a meeting. */
+    /**
+     * Returns whether the room's own rows count against the quota of an anonymous user, a guest or a meeting, as
+     * opposed to that of an account.
+     */
     boolean isChargedToAnonymous(LiveRoom live) {
         return ledger.payer(live.address().toString()).pool().isAnonymous();
     }
@@ -171,7 +197,10 @@ public final class RoomQuota {
         return ledger.historyBytes(live.address().toString());
     }
 
-    /** Returns whether there is memory to keep a message in the history. It is delivered in either case. */
+    /**
+     * Returns whether there is enough memory to add a message to the room's history. If there is not, the message is
+     * still delivered.
+     */
     boolean keepsHistory(LiveRoom live, Occupant sender, int bytes) {
         String room = live.address().toString();
         Payer payer = payerOf(room, sender);
@@ -249,7 +278,10 @@ public final class RoomQuota {
         }
     }
 
-    /** Fills in {@code growths}, and returns the address of the room that the session joins with this change, if any. */
+    /**
+     * Adds the memory that the change needs from each quota to {@code growths}. Returns the address of the room if the
+     * change is a join of this session, and otherwise null.
+     */
     private @Nullable String measure(Change change, @Nullable String session, Map<Payer, Growth> growths) {
         String joined = null;
         for (Change.Op op : change.ops()) {
@@ -317,8 +349,8 @@ public final class RoomQuota {
         RoomPool pool = payer.pool();
         long bytes = ledger.usage(payer).bytes() + growth.bytes;
         boolean ofRoom = payer.name().equals(growth.room);
-        // A joining participant's affiliation enlarges the meeting's row. The join is admitted even if polls and files
-        // have used up the meeting's quota.
+        // Exempt joins from the meeting's own quota. A join adds an affiliation to the meeting's row, and must succeed
+        // even if polls and shared files have used up that quota.
         boolean forNewcomer = ofRoom && joins;
         if (bytes > limit(payer, growth.room) && !forNewcomer) {
             throw refusal(

@@ -21,12 +21,12 @@ import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * Removes the rows of a room in batches that fit into one log entry. The room ends with the first batch, which deletes its
- * own row. Whatever remains belongs to no room, and {@code RoomCleanup} continues with it.
+ * Deletes the rows of a room in batches, each of which fits into one log entry. The first batch deletes the room's main
+ * row, which ends the room. {@code RoomCleanup} then deletes any remaining rows in further batches.
  */
 public final class RoomRemoval {
-    // Together with one oversized occupant and the event that ends the room, these batch sizes stay below the size
-    // limit of a log command.
+    // The size limits for the occupants and for the other rows in one batch of deletions. They leave room in a log
+    // command for one oversized occupant and for the event that ends the room.
     private static final int MAX_OCCUPANT_BATCH_BYTES = 160 << 10;
     private static final int MAX_ROW_BATCH_BYTES = 96 << 10;
 
@@ -68,7 +68,10 @@ public final class RoomRemoval {
         return rows;
     }
 
-    /** Adds the deletion of as many rows from the start of the list as fit into one batch, and returns their number. */
+    /**
+     * Adds deletions to {@code change} for as many rows from the start of the list as fit into one log entry, and
+     * returns their number.
+     */
     public static int deleteRows(Change.Builder change, List<Row> rows) {
         int bytes = 0;
         int count = 0;
@@ -81,8 +84,8 @@ public final class RoomRemoval {
     }
 
     /**
-     * Adds the removal of as many occupants from the start of the collection as fit into one batch. Each of them
-     * receives only its own unavailable presence, which contains {@code notice}.
+     * Adds removals to {@code change} for as many occupants from the start of the collection as fit into one log entry.
+     * Each removed occupant receives only its own unavailable presence, which contains {@code notice}.
      */
     public static void evict(Change.Builder change, String room, Collection<Occupant> occupants, String notice) {
         List<RoomEvent> events = new ArrayList<>();
@@ -112,8 +115,8 @@ public final class RoomRemoval {
     }
 
     /**
-     * Returns the next batch for a room that has ended, or null if nothing is left. The batch is refused if a new room
-     * has been created at the same address in the meantime.
+     * Returns the next change that deletes leftover rows of a destroyed room, or null if none are left. The change is
+     * rejected at commit if a new room has since been created at the same address.
      */
     public static @Nullable Change remains(Tables tables, String room, String notice) {
         List<Occupant> occupants = occupants(tables, room);

@@ -34,8 +34,8 @@ public final class RoomServices {
     }
 
     /**
-     * Starts to follow the tables. {@code onDisabled} is called, on the thread that applies the log, for each domain that
-     * stops hosting rooms.
+     * Starts watching the replicated tables. {@code onDisabled} is called, on the thread that applies the log, for each
+     * domain that stops hosting rooms.
      */
     public Subscription follow(Consumer<String> onDisabled) {
         Subscription own = tables.watch(TABLE, (before, after) -> refresh(onDisabled));
@@ -115,8 +115,8 @@ public final class RoomServices {
     }
 
     /**
-     * Returns the services that are advertised to users of this domain: its own, and those that are not below any local
-     * domain.
+     * Returns the room domains that are advertised to the users of a local domain: those that belong to this domain,
+     * and those that are not a subdomain of any local domain.
      */
     public Set<String> of(String domain) {
         Set<String> all = new TreeSet<>();

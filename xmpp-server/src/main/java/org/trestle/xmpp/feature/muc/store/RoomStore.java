@@ -35,17 +35,18 @@ import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /**
- * Reads and writes the three replicated tables of rooms, and maintains this node's in-memory view of them.
+ * Reads and writes the replicated tables of rooms, occupants and room events, and maintains this node's in-memory view
+ * of them.
  *
- * <p>The key of a room's row is the room JID. The keys of occupants and events append a slash and then the nickname or
- * the event's key suffix.
+ * <p>The key of a room's row is the room JID. The key of an occupant or an event is the room JID, a slash, and the
+ * nickname or the event's key suffix.
  */
 public final class RoomStore {
     public static final String ROOMS = "rooms";
     public static final String OCCUPANTS = "room-occupants";
     public static final String EVENTS = "room-events";
 
-    /** The name prefix of the further tables whose rows belong to a room and are deleted with it. */
+    /** The name prefix of tables that hold additional data per room. Their rows are deleted together with the room. */
     public static final String TABLE_PREFIX = "of-room.";
 
     /** The key suffix of the row for transient events, which are not stored in the history. */
@@ -69,8 +70,8 @@ public final class RoomStore {
     }
 
     /**
-     * Starts to follow the tables. {@code onEvents} receives the event row of each log entry on the thread that applies the
-     * log, after the room has been updated.
+     * Starts watching the replicated tables. For each log entry with room events, {@code onEvents} receives the row
+     * that contains them. It is called on the thread that applies the log, after the in-memory room has been updated.
      */
     public Subscription follow(BiConsumer<LiveRoom, Row> onEvents) {
         List<Subscription> all = List.of(
@@ -81,7 +82,7 @@ public final class RoomStore {
                     if (after != null) {
                         LiveRoom known = rooms.get(roomOf(after.key()));
                         onEvents.accept(
-                                known == null // This entry has ended the room.
+                                known == null // This log entry has destroyed the room, so use a placeholder.
                                         ? new LiveRoom(BareJid.of(roomOf(after.key())))
                                         : known,
                                 after);
@@ -148,7 +149,10 @@ public final class RoomStore {
         return slash < 0 ? key : key.substring(0, slash);
     }
 
-    /** Reads the current row, because the initial scan and change notifications may arrive in any order. */
+    /**
+     * Updates the in-memory view of a room from its current row. The row is read from the table again, because the
+     * initial scan and change notifications may arrive in any order.
+     */
     private void reread(String key) {
         readLock.lock();
         try {
@@ -238,12 +242,18 @@ public final class RoomStore {
         rules = byDomain;
     }
 
-    /** Returns whether the room should be deleted: it is temporary and empty, and its rules expect nobody to return. */
+    /**
+     * Returns whether the room should be deleted: it is temporary and empty, and its {@link RoomRules} do not ask to
+     * keep it.
+     */
     public boolean isAbandoned(LiveRoom live) {
         return live.isAbandoned() && !rules(live).keepsEmptyRoom(live.address());
     }
 
-    /** Returns whether a feature provides rooms on this domain. */
+    /**
+     * Returns whether another feature, such as Jitsi Meet, provides the rooms on this domain under its own
+     * {@link RoomRules}.
+     */
     public boolean hasRules(String domain) {
         return rules.apply(domain) != null;
     }
@@ -291,13 +301,16 @@ public final class RoomStore {
         return rooms.values();
     }
 
-    // The following methods add writes to a change.
+    // The following methods only add writes to a Change.Builder, which the caller commits.
 
     public void put(Change.Builder change, LiveRoom live, Room room) {
         change.put(ROOMS, live.address().toString(), room.encode(), room.version());
     }
 
-    /** Ends a room. {@code RoomCleanup} removes those of its rows that do not fit into this change. */
+    /**
+     * Adds the deletion of a room to {@code change}. If not all of the room's rows fit into this change,
+     * {@code RoomCleanup} deletes the rest later.
+     */
     public void delete(Change.Builder change, LiveRoom live, Room room) {
         String address = live.address().toString();
         change.delete(ROOMS, address, room.version());
@@ -305,8 +318,8 @@ public final class RoomStore {
     }
 
     /**
-     * Adds the writes in {@code more}, which belong to a new room, to the change, and deletes the rows that remain of
-     * the previous room at the same address.
+     * Adds the creation of a room to {@code change}. {@code more} contains the initial writes of the new room. Any rows
+     * left over from a previous room at the same address are deleted in the same change.
      */
     public void create(Change.Builder change, LiveRoom live, Change more) throws RoomException {
         List<Row> remains = RoomRemoval.dependentRows(tables, live.address().toString());
@@ -339,7 +352,10 @@ public final class RoomStore {
         change.put(EVENTS, live.address() + "/" + TRANSIENT_SUFFIX, new EventRow(events, origin).encode());
     }
 
-    /** Sends a message that is archived, but is not added to the history. */
+    /**
+     * Adds a write to {@code change} that broadcasts a message which is stored in the archive but not in the room's
+     * history.
+     */
     public void publishArchived(Change.Builder change, LiveRoom live, HistoryEntry entry, EventOrigin origin) {
         change.put(
                 EVENTS,
@@ -348,8 +364,8 @@ public final class RoomStore {
     }
 
     /**
-     * Sends a message. If there is memory for it, the message is also added to the history, where it replaces the
-     * oldest message once the history is full.
+     * Adds writes to {@code change} that broadcast a message. If there is memory for it, the message is also added to
+     * the history, where it replaces the oldest message once the history is full.
      */
     public void publishMessage(Change.Builder change, LiveRoom live, HistoryEntry entry, EventOrigin origin) {
         Room room = live.room();
@@ -370,7 +386,10 @@ public final class RoomStore {
         return Long.toString(ThreadLocalRandom.current().nextLong(Long.MAX_VALUE), Character.MAX_RADIX);
     }
 
-    /** Sends a message and adds it to the history in place of the row with this key, instead of the oldest row. */
+    /**
+     * Adds writes to {@code change} that broadcast a message and add it to the history. The history row with this key
+     * is deleted instead of the oldest one.
+     */
     void replaceMessage(Change.Builder change, LiveRoom live, HistoryEntry entry, String key) {
         change.delete(EVENTS, key).put(EVENTS, live.address() + "/" + keySuffix(), entry.encode());
     }
@@ -390,9 +409,7 @@ public final class RoomStore {
     List<Row> history(LiveRoom live) {
         Set<String> hidden =
                 rejectedMessages
-                        .keys(); // The hidden keys are read before the rows, because a key stops being hidden only
-        // after its
-        // row is deleted.
+                        .keys(); // Read the hidden keys before the rows. A key stops being hidden when its row is deleted, so the opposite order could return a rejected message.
         List<Row> rows = new ArrayList<>(tables.rows(EVENTS, live.address() + "/"));
         rows.removeIf(row -> row.key().endsWith("/" + TRANSIENT_SUFFIX) || hidden.contains(row.key()));
         return rows;

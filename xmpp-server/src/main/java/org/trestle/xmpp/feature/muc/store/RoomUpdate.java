@@ -25,9 +25,9 @@ import org.trestle.xmpp.feature.muc.model.RoomEvent;
 import org.trestle.xmpp.feature.muc.model.RoomEvent.Reason;
 
 /**
- * Changes one room on behalf of the server, together with the occupants whom the change affects: an occupant who is not
- * admitted any more is removed, and an occupant with a different affiliation gets the matching role. It uses only the
- * replicated tables, so it also works on a node where XMPP is disabled.
+ * Applies a change to one room on behalf of the server, and updates the affected occupants. An occupant who is no
+ * longer allowed in the room is removed, and an occupant whose affiliation has changed gets the matching role. It uses
+ * only the replicated tables, so it also works on a node where XMPP is disabled.
  */
 public final class RoomUpdate {
     private static final int MAX_CONFLICTS = 50;
@@ -174,9 +174,8 @@ public final class RoomUpdate {
     }
 
     /**
-     * Returns whether an occupant must be removed for never having presented the room's password. This applies to
-     * everyone except owners when the edit replaces the room with a different, password-protected room at the same
-     * address.
+     * Returns whether an occupant must be removed because it has never given the room's password. This happens when an
+     * edit replaces the room with a different, password-protected room at the same address. Owners are exempt.
      */
     private static boolean lacksPassword(Room before, Room after, Affiliation affiliation) {
         return !before.salt().equals(after.salt())

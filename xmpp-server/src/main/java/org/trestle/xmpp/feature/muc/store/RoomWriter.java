@@ -37,8 +37,8 @@ public final class RoomWriter {
             throws RoomException {
         Runnable release = quota.reserve(change, priority, session);
         try {
-            // Callers inspect the type of the failure. It is passed on through a separate future, because a dependent
-            // stage would wrap it in a CompletionException.
+            // Complete a separate future instead of returning a dependent stage. A dependent stage would wrap a failure
+            // in a CompletionException, and callers check the failure's type.
             CompletableFuture<Tables.Outcome> released = new CompletableFuture<>();
             commit.apply(change).whenComplete((outcome, failure) -> {
                 release.run();
@@ -55,7 +55,10 @@ public final class RoomWriter {
         }
     }
 
-    /** Commits a change that has been admitted, or that needs no memory. */
+    /**
+     * Commits a change without checking the memory quota. Use it only for a change that has already been checked, or
+     * that needs no memory.
+     */
     public CompletionStage<Tables.Outcome> commit(Change change) {
         return log.append(change);
     }

@@ -24,8 +24,8 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * Stores and serves the vCards of rooms. Each row contains the picture hashes first, because they are read more often,
- * and then the XML.
+ * Stores and serves the vCards of rooms. A stored row contains the hashes of the avatar pictures, followed by the vCard
+ * XML. The hashes come first because they are read more often.
  */
 record RoomVCardHandler(Tables tables) implements RoomExtension {
     static final String TABLE = Rooms.TABLE_PREFIX + "vcard";

@@ -7,9 +7,7 @@ import org.trestle.xmpp.feature.muc.MucFeature;
 import org.trestle.xmpp.feature.muc.model.RoomException;
 import org.trestle.xmpp.xml.Element;
 
-/**
- * MUC Avatars (XEP-0486). A room announces the hash of its avatar in service discovery, and sends no presence.
- */
+/** MUC Avatars (XEP-0486). A room announces the hash of its avatar only in service discovery, not in presence. */
 public final class VCardFeature implements Feature {
 
     private final MucFeature muc;

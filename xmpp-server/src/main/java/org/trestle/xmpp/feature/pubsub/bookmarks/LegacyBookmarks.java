@@ -20,8 +20,9 @@ import org.trestle.xmpp.stanza.StanzaErrorException;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * Presents the native bookmarks of an account (XEP-0402) as one {@code storage} element (XEP-0048), and applies such an
- * element to them. Children other than {@code conference}, such as bookmarked URLs, are stored separately.
+ * Converts between an account's native bookmarks (XEP-0402) and the legacy {@code storage} element (XEP-0048), for both
+ * reads and writes. Children of that element other than {@code conference}, such as bookmarked URLs, are stored
+ * separately.
  */
 public final class LegacyBookmarks {
     private static final String LEGACY = PubSubNamespaces.LEGACY_BOOKMARKS;
@@ -56,8 +57,9 @@ public final class LegacyBookmarks {
     }
 
     /**
-     * Returns the PEP node {@code storage:bookmarks} for selecting the recipients of its item. Only the account can read
-     * it, whatever its stored configuration says, because its content comes from a node with other access rules.
+     * Returns the legacy PEP node {@code storage:bookmarks} with its default configuration, under which only the
+     * account itself may read it. Any stored configuration is ignored, because the content comes from the native
+     * bookmark node and must not be exposed under different access rules.
      */
     public static PubSubNode node(AccountTransaction transaction) {
         return NodeRepository.personal(transaction).initial(LEGACY);
@@ -132,7 +134,10 @@ public final class LegacyBookmarks {
         }
     }
 
-    /** Copies what both formats have in common into a {@code conference} element of the given namespace. */
+    /**
+     * Converts a bookmark between the legacy and the native format: copies the fields that both have into a
+     * {@code conference} element in the given namespace.
+     */
     private static Element.Builder convert(Element conference, String namespace) {
         String autojoin = conference.attribute("autojoin");
         Element.Builder converted = Element.of("conference", namespace)

@@ -5,14 +5,17 @@ import java.util.Arrays;
 import java.util.Collection;
 
 /**
- * The PEP nodes for which a resource has announced "+notify" (XEP-0163 4.2). Each name is reduced to four bytes, so that the
- * set fits in the session directory. A collision only causes an unwanted notification, which the access rules still check.
- * Immutable.
+ * The set of PEP nodes for which a resource has requested notifications with "+notify" (XEP-0163 4.2). Each node name
+ * is stored as a four-byte hash, so that the set fits in the replicated session directory. A hash collision only causes
+ * an unwanted notification, which is still subject to the access rules. Immutable.
  */
 public final class NotificationInterests {
     public static final NotificationInterests NONE = new NotificationInterests(new int[0]);
 
-    /** Further names are ignored. Clients announce up to about 30. */
+    /**
+     * The maximum number of "+notify" node names per resource; further names are ignored. Clients announce up to about
+     * 30.
+     */
     public static final int MAX_NAMES = 63;
 
     /** The sorted hash codes of the names. {@link String#hashCode} is specified, so all nodes and releases agree on it. */

@@ -4,7 +4,10 @@ import java.util.List;
 import java.util.Map;
 import org.trestle.xmpp.jid.Jid;
 
-/** The contacts that are subscribed to an account's presence. They decide the presence and roster access models. */
+/**
+ * The contacts that are subscribed to an account's presence. They determine who may read a PEP node with the access
+ * model "presence" or "roster".
+ */
 public interface PresenceSubscribers {
     boolean contains(Jid bareJid);
 

@@ -40,7 +40,10 @@ public final class PubSubErrors {
         return new StanzaErrorException(Condition.BAD_REQUEST, text);
     }
 
-    /** Refuses a request that would exceed a quota. Repeating the request does not help. */
+    /**
+     * Returns the error for a request that would exceed a quota. The error is permanent, because repeating the request
+     * does not help.
+     */
     public static StanzaErrorException overQuota(String text) {
         return new StanzaErrorException(Condition.POLICY_VIOLATION, text);
     }

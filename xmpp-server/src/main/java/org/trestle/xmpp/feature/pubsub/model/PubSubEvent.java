@@ -10,9 +10,9 @@ import org.trestle.xmpp.xml.Element;
  * @param service the account of a PEP node, or the domain of the service
  * @param node the node, whose subscriptions and access rules select the recipients
  * @param content the child of the {@code event} element
- * @param brief the same without payloads
+ * @param brief {@code content} without the item payloads
  * @param recipient the only recipient, or null to notify all subscribers
- * @param delayedMillis the time of publication if an earlier item is sent, and otherwise 0
+ * @param delayedMillis the time of publication if the event carries a previously published item, and otherwise 0
  */
 public record PubSubEvent(
         Jid service,
@@ -27,7 +27,7 @@ public record PubSubEvent(
         return new PubSubEvent(service, node, content, content, null, 0);
     }
 
-    /** Starts the child of the {@code event} element. */
+    /** Returns a builder for the child of an {@code event} element, such as {@code items}, that refers to this node. */
     public static Element.Builder content(String name, PubSubNode node) {
         return Element.of(name, PubSubNamespaces.EVENT).attribute("node", node.name());
     }

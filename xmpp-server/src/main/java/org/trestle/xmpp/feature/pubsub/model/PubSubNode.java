@@ -12,9 +12,10 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.stanza.StanzaErrorException;
 
 /**
- * A leaf node without its items. Immutable.
+ * A pubsub leaf node without its items. Immutable.
  *
- * @param creator the account that stores the node and pays for it; it is always an owner
+ * @param creator the account in whose records the node is stored, and whose quota it counts against; it is always an
+ *     owner
  * @param createdMillis the time of creation, in milliseconds since the epoch
  * @param affiliations the affiliations of bare JIDs other than the creator, without {@code NONE}
  * @param subscriptions the bare and full JIDs that have subscribed explicitly

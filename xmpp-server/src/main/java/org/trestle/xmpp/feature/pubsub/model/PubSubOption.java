@@ -78,7 +78,10 @@ public enum PubSubOption {
         return Stream.concat(Stream.of(defaultValue), alternatives.stream()).toList();
     }
 
-    /** Returns the form field with these values. {@code groups} are the choices for the roster groups. */
+    /**
+     * Returns this option as a form field with these values. {@code groups} are the account's roster groups, which the
+     * option for allowed roster groups offers as choices.
+     */
     Field toField(List<String> values, Collection<String> groups) {
         Collection<String> choices =
                 kind == Field.Kind.LIST_SINGLE ? choices() : kind == Field.Kind.LIST_MULTI ? groups : List.of();
@@ -142,7 +145,10 @@ public enum PubSubOption {
                 : invalid(expected);
     }
 
-    /** Clients ask for "as many as possible" with a large number or with zero, so both mean {@link #MAX}. */
+    /**
+     * Returns the canonical form of a numeric option value. Zero and any number at or above {@code limit} become
+     * {@link #MAX}, because clients use both to mean "as many as possible".
+     */
     private String number(String value, int limit) throws StanzaErrorException {
         if (value.equals(MAX)) {
             return MAX;

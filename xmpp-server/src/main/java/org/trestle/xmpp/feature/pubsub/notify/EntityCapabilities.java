@@ -57,7 +57,10 @@ record EntityCapabilities(String algorithm, String node, String ver) {
         return new EntityCapabilities(algorithm != null && DIGESTS.containsKey(algorithm) ? algorithm : "", node, ver);
     }
 
-    /** Identifies the capabilities independently of the software that announces them. */
+    /**
+     * Returns the cache key of these capabilities: the hash algorithm and the verification string. It omits the node,
+     * which only names the client software.
+     */
     String key() {
         return algorithm + ":" + ver;
     }
@@ -69,7 +72,7 @@ record EntityCapabilities(String algorithm, String node, String ver) {
                 .build();
     }
 
-    /** Returns the interests in a disco#info result. */
+    /** Returns the PEP nodes for which a disco#info result requests notifications with "+notify" features. */
     static NotificationInterests interests(Element info) {
         return NotificationInterests.of(features(info).stream()
                 .filter(feature -> feature.endsWith(NOTIFY))
@@ -84,11 +87,13 @@ record EntityCapabilities(String algorithm, String node, String ver) {
     }
 
     /**
-     * Returns whether a disco#info result hashes to this {@link #key}, so that it may be used for other entities (XEP-0115 5.4).
+     * Returns whether a disco#info result hashes to this {@link #key}, so that it may be used for other entities
+     * (XEP-0115 5.4).
      *
-     * <p>Different results can have the same verification string, because it does not escape its separator or mark its
-     * sections. A result is therefore rejected if a part contains the separator, or if a part other than a feature looks like
-     * an interest. Otherwise one client could hide the interests of all clients that have the same capabilities.
+     * <p>Different results can have the same verification string, because that string neither escapes its separator nor
+     * marks its sections. A result is therefore rejected if any part contains the separator, or if an identity or form
+     * value ends in "+notify". Otherwise one client could poison the cache and suppress the PEP notifications of all
+     * clients with the same capabilities.
      */
     static boolean verifies(String key, Element info) {
         int colon = key.indexOf(':');

@@ -27,9 +27,10 @@ import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * Sends events to a node's explicit subscribers and, for a PEP node, to the interested resources of the account and of its
- * presence subscribers (XEP-0163 4.3). The interests are replicated, so the node that has committed a change can address all
- * recipients by JID. Access is checked for each event. Runs on any event loop.
+ * Sends pubsub events to a node's explicit subscribers. Events of a PEP node also go to those resources of the account
+ * and of its presence subscribers that have announced "+notify" for it (XEP-0163 4.3). These announcements are
+ * replicated, so the cluster node that committed a change can determine all recipients by itself. Access is checked for
+ * each event. Runs on any event loop.
  */
 public final class EventNotifier {
     private final FeatureContext context;
@@ -44,7 +45,7 @@ public final class EventNotifier {
         this.sent = context.services().registry().counter("xmpp.pubsub.notifications");
     }
 
-    /** Sends the events of one transaction on the account's records. */
+    /** Sends the events that one committed transaction on the account's data has produced. */
     public void send(BareJid account, List<PubSubEvent> events) {
         RosterView roster = new RosterView(context, account);
         IdentityHashMap<PubSubNode, Set<Jid>> audiences = new IdentityHashMap<>();
@@ -74,13 +75,17 @@ public final class EventNotifier {
                 });
             }
         }
-        // A notification to a bare JID already reaches the resources.
+        // Drop recipients that may not read the node. Also drop a full JID whose bare JID is subscribed, because the
+        // notification to the bare JID already reaches that resource.
         recipients.removeIf(each -> !node.isReadableBy(each, roster)
                 || (each.resource() != null && node.subscriptions().contains(each.bare())));
         return recipients;
     }
 
-    /** Returns the available resources of a contact, or of the account itself, with their interests. */
+    /**
+     * Returns the available resources of a contact, or of the account itself, each with the PEP nodes for which it has
+     * announced "+notify".
+     */
     Map<Jid, NotificationInterests> interests(BareJid account, Jid contact) {
         Map<Jid, NotificationInterests> resources = new LinkedHashMap<>();
         if (contact instanceof BareJid local && context.services().domains().test(local.domain())) {

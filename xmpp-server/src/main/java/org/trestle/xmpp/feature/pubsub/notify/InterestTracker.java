@@ -28,11 +28,13 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * Learns the interests of resources from the capabilities in their presence, and publishes them to all nodes: in the session
- * directory for local sessions, and in a table for the resources of contacts elsewhere.
+ * Learns from the entity capabilities in a resource's presence which PEP nodes it wants notifications for ("+notify"),
+ * and replicates this to all cluster nodes. For local sessions it is stored in the session directory, and for the
+ * resources of remote contacts in a table.
  *
- * <p>No state is kept for a pending disco#info query. Its ID says what it was for, so any node can handle the result. An
- * entity that forges a result can only choose its own interests, because only verified results are cached. Thread-safe.
+ * <p>No state is kept for a pending disco#info query. The query's ID contains the account and the capabilities, so any
+ * node can handle the result. A forged result affects only its sender's own notifications, because only verified
+ * results are cached. Thread-safe.
  */
 public final class InterestTracker {
     private static final Logger LOG = LoggerFactory.getLogger(InterestTracker.class);
@@ -42,8 +44,9 @@ public final class InterestTracker {
     private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
 
     /**
-     * The capabilities for which the session's interests are published and its last items are sent. While that work is in
-     * progress, the value is {@link #INCOMPLETE}, so that the work is repeated after a failover.
+     * The entity capabilities that have been fully processed for a session, meaning that its "+notify" list has been
+     * replicated and the last published items have been sent. During processing the value is {@link #INCOMPLETE}, so
+     * that the processing is repeated after a failover.
      */
     private static final SessionAttribute<String> HANDLED =
             SessionAttribute.of("pep-capabilities", "", text -> text, text -> text);
@@ -58,10 +61,16 @@ public final class InterestTracker {
     private final LastItemSender lastItems;
     private final PubSubScheduler scheduler;
 
-    /** The sessions for which work is in progress. Each has at most one such task, however often its presence changes. */
+    /**
+     * The sessions whose capabilities are being processed. A session has at most one such task at a time, however often
+     * its presence changes.
+     */
     private final Set<ClientSession> busy = ConcurrentHashMap.newKeySet();
 
-    /** The interests of verified capabilities, least recently used first. Guarded by itself. */
+    /**
+     * A cache of the "+notify" node lists of verified entity capabilities, least recently used first. Guarded by
+     * itself.
+     */
     private final Map<String, NotificationInterests> verified = new LinkedHashMap<>(16, 0.75f, true);
 
     public InterestTracker(
@@ -137,9 +146,12 @@ public final class InterestTracker {
         }
     }
 
-    // Sessions of this node. These methods run on the session's event loop.
+    // The following methods handle the sessions of this node, and run on the session's event loop.
 
-    /** Guests and anonymous users have neither nodes nor contacts, so their capabilities are of no use. */
+    /**
+     * Returns the entity capabilities in a session's presence, or null. Guests and anonymous users always get null,
+     * because they have no PEP nodes or contacts to be notified about.
+     */
     private @Nullable EntityCapabilities capabilities(ClientSession session) {
         Presence presence = session.presence();
         return presence == null || session.priority() == Priority.ANONYMOUS ? null : EntityCapabilities.of(presence);
@@ -161,7 +173,10 @@ public final class InterestTracker {
         }
     }
 
-    /** The size of the interests is part of the value because unavailable presence clears them. */
+    /**
+     * Returns the value for {@link #HANDLED}. It includes the size of the session's stored "+notify" list, because
+     * unavailable presence clears that list, and the same capabilities must then be processed again.
+     */
     private static String handled(String key, byte[] interests) {
         return key + " " + interests.length;
     }
@@ -176,8 +191,8 @@ public final class InterestTracker {
                 : interests.without(
                         NotificationInterests.decode(session.presenceState().interests()));
         session.set(HANDLED, INCOMPLETE);
-        // An item that is published before the directory changes is read here, and a later one is sent by its
-        // publisher.
+        // Replicate the "+notify" list first, and send the last published items afterwards. No item is missed in this
+        // order: an item published earlier is sent here, and a later one is sent as a normal notification.
         session.presenceState()
                 .setInterests(encoded)
                 .thenComposeAsync(published -> lastItems.sendAll(session, added), session::runLater)
@@ -194,7 +209,7 @@ public final class InterestTracker {
                 }));
     }
 
-    // Contacts on other servers and on components.
+    // The following methods handle contacts on other servers and on components.
 
     private boolean isRemoteContact(BareJid account, Jid entity) {
         return services.domains().test(account.domain())
@@ -215,7 +230,7 @@ public final class InterestTracker {
         } else if (stanza instanceof Presence presence
                 ? presence.type() == Presence.Type.UNAVAILABLE
                 : stanza instanceof Message && to.equals(account)) {
-            // The resource has gone, or has returned a notification.
+            // Forget the resource: it has become unavailable, or a notification to it has bounced.
             if (isRemoteContact(account, from) || remote.get(account, from) != null) {
                 scheduler.background(from, loop -> remote.remove(account, from));
             }
@@ -254,7 +269,10 @@ public final class InterestTracker {
         });
     }
 
-    /** Sends the account's last items to the resources of a contact whose subscription it has just approved. */
+    /**
+     * Sends the last published items of the account's PEP nodes to the resources of a contact whose subscription the
+     * account has just approved.
+     */
     public void onSubscriberAdded(BareJid account, Jid contact) {
         if (store.isAvailable()) {
             notifier.interests(account, contact)

@@ -37,8 +37,9 @@ final class LastItemSender {
     }
 
     /**
-     * Sends the items of the session's own account and of its local contacts. The accounts are read one after another, so a
-     * large roster neither floods the store nor the session's queue. Runs on the session's event loop.
+     * Sends a session the last published PEP items of its own account and of its local contacts. The accounts are read
+     * one after another, so that a large roster floods neither the store nor the session's queue. Runs on the session's
+     * event loop.
      */
     CompletionStage<Void> sendAll(ClientSession session, NotificationInterests interests) {
         BareJid account = session.address().bareJid();
@@ -64,7 +65,7 @@ final class LastItemSender {
         }
         send(publishers.remove(), session.address(), interests, session.loop())
                 .whenComplete((sent, failure) -> session.runLater(() -> {
-                    // One damaged account must not withhold the items of the others.
+                    // Skip an account whose data is unreadable, so that the other accounts' items are still sent.
                     if (failure == null || Failures.cause(failure) instanceof UnreadableException) {
                         sendNext(session, interests, publishers, done);
                     } else {
@@ -73,7 +74,10 @@ final class LastItemSender {
                 }));
     }
 
-    /** Sends the items of one account that the recipient may read. */
+    /**
+     * Sends the last published items of one account's PEP nodes, limited to the nodes that the recipient has requested
+     * and may read.
+     */
     CompletionStage<Void> send(BareJid account, Jid recipient, NotificationInterests interests, Executor loop) {
         return store.run(account, null, loop, transaction -> lastItems(transaction, recipient, interests))
                 .thenAccept(committed -> notifier.send(account, committed.result()));

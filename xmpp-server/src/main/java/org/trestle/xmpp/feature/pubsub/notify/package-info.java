@@ -1,4 +1,7 @@
-/** Sends event notifications, and learns from entity capabilities (XEP-0115) which resources want them. */
+/**
+ * Sends pubsub event notifications, and learns from entity capabilities (XEP-0115) which resources want PEP
+ * notifications.
+ */
 @NullMarked
 package org.trestle.xmpp.feature.pubsub.notify;
 

@@ -33,7 +33,10 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.stanza.StanzaErrorException;
 import org.trestle.xmpp.xml.Element;
 
-/** Answers IQ requests from the records of an account, and sends the events of the changes. Runs on the sender's event loop. */
+/**
+ * Answers IQ requests by running a transaction on an account's stored pubsub data, and sends the event notifications
+ * for any changes. Runs on the sender's event loop.
+ */
 public final class AccountRequestRunner {
     private static final Logger LOG = LoggerFactory.getLogger(AccountRequestRunner.class);
 
@@ -43,7 +46,10 @@ public final class AccountRequestRunner {
     private final Counter answered;
     private final Counter refused;
 
-    /** Orders this node's writes to each account, which avoids conflicts among them and keeps their events in order. */
+    /**
+     * Serializes this cluster node's writes to each account, so that they do not conflict with each other and their
+     * events stay in order.
+     */
     private final AccountTaskQueue writes = new AccountTaskQueue();
 
     public AccountRequestRunner(
@@ -65,7 +71,10 @@ public final class AccountRequestRunner {
         return (BareJid) Objects.requireNonNull(request.iq().to()).bare();
     }
 
-    /** Runs a transaction on the addressed account. The work returns the child of the result, if it has one. */
+    /**
+     * Runs {@code work} as a transaction on the account to which the request is addressed, and answers the request. The
+     * work returns the child element of the IQ result, if there is one.
+     */
     public void run(IqRequest request, AccountTransaction.Work<Optional<Element>> work) {
         submit(request, loop -> transact(request, addressee(request), loop, work));
     }
@@ -95,7 +104,10 @@ public final class AccountRequestRunner {
         }
     }
 
-    /** Runs a transaction within a task of {@link #submit}. */
+    /**
+     * Runs a transaction on an account and sends the resulting events. Must be called from a task that was passed to
+     * {@link #submit}.
+     */
     <T> CompletionStage<T> transact(
             IqRequest request, BareJid account, Executor loop, AccountTransaction.Work<T> work) {
         Supplier<CompletionStage<T>> run = () -> {

@@ -164,7 +164,10 @@ record ItemOperations(NodeRepository nodes, PubSubRequest request, PresenceSubsc
         return ids;
     }
 
-    /** Returns the requested items, oldest first. If they exceed the size of a response, a result set marks the truncation. */
+    /**
+     * Returns the requested items, oldest first. If they do not all fit into one response, the response contains only
+     * some of them and an RSM element (XEP-0059) that shows this.
+     */
     Optional<Element> retrieve() throws StanzaErrorException {
         Element.Builder items = request.element("items").attribute("node", request.node());
         if (nodes.isPersonal()
