@@ -45,7 +45,10 @@ record PushEvent(String sender, @Nullable String body, boolean call) {
         return sender == null ? null : of(sender, copied.children());
     }
 
-    /** Returns the message in a carbon copy (XEP-0280) of what another device of the account has received. */
+    /**
+     * Returns the message that is wrapped in a {@code received} carbon copy (XEP-0280), or null if this is no such
+     * copy.
+     */
     private static @Nullable Element receivedCopy(Message message) {
         Element received = message.child("received", "urn:xmpp:carbons:2");
         Element forwarded = received == null ? null : received.child("forwarded", "urn:xmpp:forward:0");

@@ -57,12 +57,18 @@ public final class PushFeature implements Feature {
         });
     }
 
-    /** Nodes of earlier releases cannot replicate a sleeping session. */
+    /**
+     * Returns whether all nodes run a release that supports push notifications. Earlier releases cannot replicate a
+     * disconnected session that waits to be woken by a notification.
+     */
     static boolean isAvailable(FeatureServices services) {
         return services.cluster().level() >= Cluster.RESOURCE_LIMITS;
     }
 
-    /** Removes a registration if the message is its service's announcement that it is no longer valid (XEP-0357 8). */
+    /**
+     * Removes a push registration if the message is from its push service and announces that the registration is no
+     * longer valid (XEP-0357 8).
+     */
     private static void removeIfRevoked(Message message, PushRegistrationStore store) {
         Jid service = message.from();
         if (service == null || !(message.to() instanceof BareJid account)) {

@@ -24,7 +24,10 @@ final class PushPublisher {
     /** A registration is removed after this many consecutive permanent errors, as counted by one node. */
     static final int MAX_REJECTIONS = 16;
 
-    /** Push services give a notification high priority only if it has a body, so this text stands in for the real one. */
+    /**
+     * The body of a notification that does not contain the message's text. A body is needed because push services give
+     * high priority only to notifications that have one.
+     */
     static final String PLACEHOLDER = "New message";
 
     private static final int MAX_TRACKED = 20_000;
@@ -39,7 +42,10 @@ final class PushPublisher {
 
     private final AtomicLong numbers = new AtomicLong();
 
-    /** The consecutive rejections of each registration. The counts start again if there are too many. */
+    /**
+     * The number of consecutive permanent errors of each push registration, by its fingerprint. The map is cleared when
+     * it reaches {@link #MAX_TRACKED} entries.
+     */
     private final Map<String, Integer> rejections = new ConcurrentHashMap<>();
 
     PushPublisher(FeatureContext context, PushRegistrationStore store) {
@@ -58,7 +64,10 @@ final class PushPublisher {
         }
     }
 
-    /** Reads the registration again, because it may have been removed while the notification was deferred. */
+    /**
+     * Sends a notification to a device's push service. The registration is looked up again first, because it may have
+     * been removed while the rate limit delayed the notification.
+     */
     private void publish(Device device, PushEvent event) {
         for (PushRegistration registration : store.of(device.account())) {
             if (registration.isFor(device.service(), device.node())) {
@@ -108,7 +117,10 @@ final class PushPublisher {
         return pubsub.build();
     }
 
-    /** Handles the response of a push service. It can arrive at any node, so its ID identifies the registration. */
+    /**
+     * Handles a push service's response to a notification. The response can arrive at any node, so the registration is
+     * identified by a fingerprint in the IQ's ID.
+     */
     void answered(Iq response) {
         String fingerprint = response.id().split("-", -1)[1];
         BareJid account = store.owner(fingerprint);
@@ -140,7 +152,10 @@ final class PushPublisher {
                 && rejections.remove(fingerprint) != null;
     }
 
-    /** A temporary error, or a service that cannot be reached, says nothing about the registration. */
+    /**
+     * Returns whether the response is a permanent error from the push service. Temporary errors and failures to reach
+     * the service do not count, because they do not show that the registration is invalid.
+     */
     private static boolean isRejection(Iq response) {
         Element error = response.isError() ? response.child("error", Namespaces.CLIENT) : null;
         return error != null

@@ -23,7 +23,10 @@ import org.trestle.xmpp.jid.Jid;
 
 /** Stores the push registrations of each account in one replicated row, oldest first. Thread-safe. */
 final class PushRegistrationStore {
-    /** A further registration replaces the oldest, because an app that is uninstalled does not remove its own. */
+    /**
+     * The maximum number of push registrations per account. A further one replaces the oldest, because an uninstalled
+     * app does not remove its registration.
+     */
     static final int MAX_PER_ACCOUNT = 10;
 
     private static final String TABLE = Accounts.DATA_TABLE_PREFIX + "push";
@@ -38,7 +41,7 @@ final class PushRegistrationStore {
         this.tables = tables;
     }
 
-    /** Starts to maintain the index for {@link #owner}. */
+    /** Starts watching the table, to maintain the fingerprint index that {@link #owner} uses. */
     Subscription watch() {
         Subscription subscription = tables.watch(TABLE, this::index);
         tables.rows(TABLE).forEach(row -> index(null, row));
@@ -65,7 +68,10 @@ final class PushRegistrationStore {
         return decode(tables.get(TABLE, account.toString()));
     }
 
-    /** Adds or updates a registration. Apps repeat theirs at every login, which writes nothing if it is unchanged. */
+    /**
+     * Adds or updates a registration. Nothing is written if it is unchanged, which is common because apps register
+     * again at every login.
+     */
     CompletionStage<Void> put(BareJid account, PushRegistration registration, ResumptionHooks session) {
         return update(account, session, before -> {
             if (before.contains(registration)) {

@@ -60,8 +60,8 @@ final class PushRequests {
                     "push notifications are unavailable until every node has been upgraded");
         }
         String domain = registration.service().domain();
-        // Notifications come from the server's own address, whose rights at its own services a user must not be able to
-        // borrow.
+        // Refuse this server's own domains as push services. Notifications are sent from the server's JID, so a user
+        // could otherwise publish to a local service with the server's privileges.
         if (services.domains().test(domain) || context.isServiceDomain(domain)) {
             return StanzaError.of(Condition.NOT_ALLOWED, domain + " belongs to this server and is not a push service");
         }

@@ -8,8 +8,9 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.time.Timers;
 
 /**
- * Limits the rate of notifications for each device. The first event is sent at once. The events of the next {@link #INTERVAL} are
- * combined into one notification at its end, except for the first few calls, which are sent at once too. Thread-safe.
+ * Limits the rate of push notifications per device. The first event is sent at once. Further events within the next
+ * {@link #INTERVAL} are combined into one notification at the end of that interval. Incoming calls are an exception:
+ * the first few in each interval are sent at once. Thread-safe.
  *
  * @param <D> identifies a device
  */

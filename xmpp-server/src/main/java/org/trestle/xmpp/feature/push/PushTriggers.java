@@ -12,8 +12,9 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
- * Decides when a device is notified. The node that has a device's session notifies it of what the session cannot deliver. For a
- * device without a session, the node that has stored the message does so.
+ * Decides when a device gets a push notification. If the device has a session, the node that hosts the session sends
+ * notifications for the messages that it cannot deliver. If the device has no session, the node that stored the message
+ * sends the notification.
  */
 final class PushTriggers implements SessionWakeup {
     static final Duration SLEEP_TIMEOUT = Duration.ofDays(3);
@@ -38,7 +39,10 @@ final class PushTriggers implements SessionWakeup {
         notify(session, stanza, false);
     }
 
-    /** An inactive client's connection may be dead without the server knowing it, and a call cannot wait for a timeout. */
+    /**
+     * Sends a push notification for an incoming call even though the stanza was written to the inactive client's
+     * stream. The connection may be dead without the server knowing it, and a call cannot wait for a timeout.
+     */
     @Override
     public void sentWhileInactive(ClientSession session, Stanza stanza) {
         notify(session, stanza, true);
@@ -59,7 +63,10 @@ final class PushTriggers implements SessionWakeup {
                 .toList();
     }
 
-    /** Notifies the devices that do not receive messages at present of one that was archived or stored for their account. */
+    /**
+     * Sends push notifications for a message that was archived or stored offline. Only those of the account's devices
+     * are notified that have no session which currently receives messages.
+     */
     void stored(BareJid account, Message message) {
         List<PushRegistration> registrations = store.of(account);
         PushEvent event = registrations.isEmpty() ? null : PushEvent.of(message, account);

@@ -120,8 +120,9 @@ public final class RegisterFeature implements Feature {
     }
 
     /**
-     * Removes the requester's account. First commits that the account expires now, then responds, and then deletes the
-     * account, which closes its streams. The response is therefore reliable even if this node fails in between.
+     * Removes the requester's account in three steps: commits an expiry time of now, sends the response, and deletes
+     * the account, which closes its streams. If this node fails after the response, the account is still deleted,
+     * because it has expired.
      */
     private static void remove(FeatureServices services, String account, IqRequest request) {
         services.accounts().expireAt(account, services.timers().now()).whenComplete((done, failed) -> {

@@ -9,10 +9,10 @@ import org.trestle.xmpp.xml.Element;
  * An account's record of one contact.
  *
  * @param jid a bare JID
- * @param listed whether it is a roster item (RFC 6121 2.1.2); a contact that has only sent a subscription request is
- *     not
- * @param approved whether its subscription request is pre-approved (RFC 6121 3.4)
- * @param request the content of its subscription request; null unless the state is pending in
+ * @param listed whether the contact is a roster item (RFC 6121 2.1.2); false for a contact that has only sent a
+ *     subscription request
+ * @param approved whether the contact's subscription request is pre-approved (RFC 6121 3.4)
+ * @param request the content of the contact's pending subscription request, or null if there is none
  */
 record Contact(
         Jid jid,

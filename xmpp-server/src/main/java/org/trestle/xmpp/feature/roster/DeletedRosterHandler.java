@@ -61,7 +61,11 @@ final class DeletedRosterHandler {
         }
     }
 
-    /** Only the leader sends these, because a repetition could cancel the subscriptions of a new account with that name. */
+    /**
+     * Sends subscription cancellations to the deleted account's contacts on other servers. Only the Raft leader does
+     * this, because a later duplicate from another node could cancel the subscriptions of a new account with the same
+     * name.
+     */
     private void notifyOtherServers(BareJid account, Roster last) {
         for (Contact contact : last.contacts()) {
             if (contact.state() != SubscriptionState.NONE

@@ -9,13 +9,14 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Presence;
 
 /**
- * The contacts of one account in insertion order, and the notifications for its clients from the change that produced
- * this version. Immutable.
+ * The contacts of one account, in insertion order. It also carries the subscription stanzas that the account's clients
+ * must receive for the change that produced this version of the roster. Immutable.
  */
 final class Roster {
 
     /**
-     * A subscription stanza that the account's clients receive with a change (RFC 6121 3.1.6, 3.2.3, 3.3.3).
+     * A subscription stanza that is delivered to the account's clients together with a roster change (RFC 6121 3.1.6,
+     * 3.2.3, 3.3.3).
      *
      * @param from a bare JID
      */
@@ -46,7 +47,7 @@ final class Roster {
         return notices;
     }
 
-    /** Returns the same contacts without notifications. */
+    /** Returns a roster with the same contacts, but without the subscription stanzas of the previous change. */
     Roster withoutNotices() {
         return notices.isEmpty() ? this : new Roster(contacts, List.of());
     }

@@ -8,7 +8,7 @@ import org.trestle.xmpp.jid.BareJid;
 
 /** Keeps parsed rosters within a limit in bytes, by evicting the least recently stored ones. Reads take no lock. Thread-safe. */
 final class RosterCache {
-    /** The objects of a parsed roster take about this multiple of its row. */
+    /** A parsed roster occupies about this multiple of its encoded size on the heap. */
     private static final int PARSED_FACTOR = 5;
 
     private static final int ENTRY_BYTES = 256;
@@ -18,7 +18,7 @@ final class RosterCache {
 
     private final Object lock = new Object();
 
-    // Guarded by the lock.
+    // The size of each cached roster, in the order in which the rosters were cached. Guarded by the lock.
     private final Map<BareJid, Long> sizesOldestFirst = new LinkedHashMap<>();
     private long bytes;
 

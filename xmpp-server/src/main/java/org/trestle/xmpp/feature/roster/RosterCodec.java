@@ -17,15 +17,16 @@ import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.Presence;
 
 /**
- * Encodes a roster as a replicated row: the contacts, the notices, and then the ID and language of each request and
- * notice. The last part is optional.
+ * Encodes a roster as a replicated row. The row contains the contacts, then the subscription stanzas to deliver with
+ * this version, and finally the stanza ID and language of each pending request and each of those stanzas. The last part
+ * is optional.
  */
 final class RosterCodec {
     private static final ByteFormat FORMAT = new ByteFormat(1);
     private static final int LISTED = 1;
     private static final int NAMED = 2;
     private static final int APPROVED = 4;
-    // A type is stored as its index in this list, so entries may only be appended.
+    // A presence type is stored as its index in this list, so new entries may only be appended.
     private static final List<Presence.Type> TYPES = List.of(
             Presence.Type.SUBSCRIBE, Presence.Type.SUBSCRIBED, Presence.Type.UNSUBSCRIBE, Presence.Type.UNSUBSCRIBED);
 
@@ -50,7 +51,10 @@ final class RosterCodec {
         });
     }
 
-    /** Returns the content of the pending requests, followed by that of the notices. */
+    /**
+     * Returns the content of each pending subscription request, followed by the content of each subscription stanza in
+     * {@code notices}.
+     */
     private static List<SubscriptionContent> content(Collection<Contact> contacts, List<Roster.Notice> notices) {
         List<SubscriptionContent> all = new ArrayList<>();
         for (Contact contact : contacts) {

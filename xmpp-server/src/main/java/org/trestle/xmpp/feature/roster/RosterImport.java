@@ -28,9 +28,9 @@ public final class RosterImport {
     }
 
     /**
-     * Removes from {@code wanted} the accounts whose rosters would exceed a limit, together with their entries in all
-     * other rosters, so that contacts stay mutual. The account with the most contacts is removed first, which may make
-     * room for the next.
+     * Removes from {@code wanted} the accounts whose rosters would exceed a limit. A removed account is also removed
+     * from the new contacts of all other accounts, so that contacts stay mutual. Accounts with the most new contacts
+     * are removed first, because each removal may bring other rosters back within the limit.
      *
      * @param wanted the new contacts of each account; the relation is symmetric
      * @return the reason for each removed account

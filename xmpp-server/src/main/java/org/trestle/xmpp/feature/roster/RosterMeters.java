@@ -47,7 +47,7 @@ final class RosterMeters {
         }
     }
 
-    /** Counts a command that was submitted to the leader. */
+    /** Counts a roster change that was submitted to the Raft leader. */
     void change() {
         changes.increment();
     }

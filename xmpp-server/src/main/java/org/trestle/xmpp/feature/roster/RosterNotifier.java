@@ -20,10 +20,10 @@ import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * Notifies this node's clients of each change to their rosters, in log order. It sends the subscription stanza and the
- * roster push (RFC 6121 2.1.6), and sends their presence to contacts that have gained or lost a subscription (3.1.5,
- * 3.2.2). Each node does this for its own sessions, so all clients are notified even if the node that made the change
- * fails.
+ * Notifies the clients on this node of each change to their rosters, in log order. A client receives any subscription
+ * stanza and the roster push (RFC 6121 2.1.6). Its presence is also sent to contacts that have gained a subscription,
+ * and unavailable presence to those that have lost one (RFC 6121 3.1.5, 3.2.2). Each node does this for its own
+ * sessions, so all clients are notified even if the node that made the change fails.
  */
 final class RosterNotifier {
 
@@ -80,7 +80,8 @@ final class RosterNotifier {
         if (now != null) {
             Difference difference = difference(old == null ? Roster.EMPTY : old.roster(), now);
             sessions.forEach(session -> session.runLater(() -> notifySession(session, difference)));
-            // Only the node of the account's oldest session reports new subscribers, so that each is reported once.
+            // Report new presence subscribers to the presence extension only on the node that hosts the account's
+            // oldest session, so that each subscriber is reported once.
             ClientSession first = sessions.get(0);
             if (!difference.gained.isEmpty()
                     && directory.bindings(after.key()).get(0).session().equals(first.id())) {
@@ -161,8 +162,9 @@ final class RosterNotifier {
     }
 
     /**
-     * Sends one push per item (2.1.6). Only the last push carries the roster's version, so a client that is
-     * disconnected before it reconnects with a different version and receives the whole roster (2.6.3).
+     * Sends one roster push per item (RFC 6121 2.1.6). Only the last push carries the roster's real version; the others
+     * carry an intermediate one. A client that misses the last push therefore reconnects with a version that does not
+     * match, and receives the whole roster (RFC 6121 2.6.3).
      */
     private void push(ClientSession session, Difference difference) {
         int number = 0;

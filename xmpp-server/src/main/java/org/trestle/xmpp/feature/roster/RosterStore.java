@@ -18,9 +18,9 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /**
- * Stores the rosters of all accounts, one replicated row each, so that the row's version is the roster version (RFC
- * 6121 2.6). A change is one conditional command for both affected rosters. After a concurrent change it is recomputed
- * and retried, so no update is lost. Thread-safe.
+ * Stores the rosters of all accounts. Each roster is one replicated row, and the row's version serves as the roster
+ * version (RFC 6121 2.6). A change that affects two rosters updates both in one conditional log command. After a
+ * conflict with a concurrent change, it is recomputed and retried, so no update is lost. Thread-safe.
  */
 final class RosterStore {
     /** The replicated table of rosters. Its rows are deleted with their accounts. */
@@ -32,8 +32,8 @@ final class RosterStore {
     static final int MAX_ATTEMPTS = 50;
 
     /**
-     * Computes an update from the rosters of the acting account and of its contact. Both rosters are passed without the
-     * notices of earlier changes.
+     * Computes a roster update from the current rosters of the acting account and of its contact. Both rosters are
+     * passed without the subscription stanzas that earlier changes attached to them.
      */
     @FunctionalInterface
     interface Plan {
@@ -165,7 +165,8 @@ final class RosterStore {
     }
 
     /**
-     * Returns the error that applying {@code change} to the account's roster would cause in this node's view, or null.
+     * Checks a roster change without committing it. Returns the error with which {@code change} would be refused, given
+     * this node's current view of the account's roster, or null if it would be accepted.
      */
     @Nullable
     StanzaError refusal(BareJid account, UnaryOperator<Roster> change) {

@@ -159,8 +159,8 @@ public interface RoomRules {
     }
 
     /**
-     * Returns the stanzas that a joining occupant receives before its self-presence. Called on the node that hosts the
-     * occupant's session, and on the standby node that holds its replica.
+     * Returns the stanzas that a joining occupant receives before its self-presence. Called on each node that builds
+     * stanzas for the occupant, such as the node that hosts its session and that node's standby.
      */
     default List<Stanza> joinStanzas(BareJid room, Occupant newcomer) {
         return List.of();

@@ -53,7 +53,8 @@ record OwnerOperations(NodeRepository nodes, PubSubRequest request, PresenceSubs
 
     Optional<Element> configuration() throws StanzaErrorException {
         PubSubNode node = ownNode();
-        // The names of the roster groups are private, so other owners do not see them.
+        // Offer the creator's roster groups as choices only to the creator. Group names are private, so other owners of
+        // the node must not see them.
         List<String> groups = request.sender().bare().equals(node.creator())
                 ? contacts.groups().values().stream().flatMap(List::stream).toList()
                 : List.of();
@@ -88,7 +89,10 @@ record OwnerOperations(NodeRepository nodes, PubSubRequest request, PresenceSubs
         return Optional.empty();
     }
 
-    /** Cancels the subscriptions of the entities that may no longer read the node, and notifies them (XEP-0060 8.8.4). */
+    /**
+     * Cancels the subscriptions of the entities that are no longer allowed to read the node, and notifies these
+     * entities (XEP-0060 8.8.4).
+     */
     private PubSubNode withoutUnauthorized(PubSubNode node) {
         Set<Jid> remaining = new LinkedHashSet<>();
         for (Jid subscriber : node.subscriptions()) {

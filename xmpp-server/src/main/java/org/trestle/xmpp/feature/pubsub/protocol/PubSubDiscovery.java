@@ -173,7 +173,10 @@ public final class PubSubDiscovery implements AccountNodeProvider {
         }
     }
 
-    /** Returns a node's items or its information. A PEP node that the sender may not read appears not to exist. */
+    /**
+     * Answers a disco#items or disco#info request for one pubsub node. If the sender may not read a PEP node, the
+     * answer is the same as if the node did not exist.
+     */
     private Optional<Element> describe(NodeRepository nodes, String name, IqRequest request)
             throws StanzaErrorException {
         PubSubNode node = nodes.require(name);

@@ -79,7 +79,10 @@ public final class PubSubDispatcher {
         };
     }
 
-    /** Returns the account that stores the request's node. A new node of a service is stored by the account that creates it. */
+    /**
+     * Returns the account in whose records the requested pubsub node is stored. A node at a pubsub service is stored
+     * with the account that creates it.
+     */
     private BareJid account(PubSubRequest request, Jid service) throws StanzaErrorException {
         if (service instanceof BareJid account) {
             return account;
@@ -123,7 +126,10 @@ public final class PubSubDispatcher {
         };
     }
 
-    /** Lists the sender's subscriptions or affiliations, which at a service may be stored by several accounts. */
+    /**
+     * Lists the sender's own subscriptions or affiliations. At a pubsub service this may read the records of several
+     * accounts, because each node is stored with the account that created it.
+     */
     private CompletionStage<Optional<Element>> ownEntries(
             IqRequest iq, PubSubRequest request, Jid service, Executor loop) {
         Set<BareJid> accounts = service instanceof BareJid account

@@ -18,9 +18,9 @@ import org.trestle.xmpp.xml.Element;
 /**
  * A parsed request of XEP-0060.
  *
- * @param pubsub the child of the IQ
- * @param action its child that names the operation
- * @param generatedId the ID for an item or node that the request does not name
+ * @param pubsub the {@code pubsub} child of the IQ
+ * @param action the child of {@code pubsub} that names the operation
+ * @param generatedId the ID to use for a new item or node if the request does not specify one
  */
 record PubSubRequest(Jid sender, boolean isSet, Element pubsub, Element action, String generatedId) {
     private static final Set<String> MODIFIERS = Set.of("publish-options", "options", "configure");
@@ -61,7 +61,10 @@ record PubSubRequest(Jid sender, boolean isSet, Element pubsub, Element action, 
         return optionalNode() == null && action.name().equals("create") ? generatedId : node();
     }
 
-    /** Returns the children of the action that have this name. */
+    /**
+     * Returns the children with this name of the element that names the operation, such as the {@code item} children of
+     * {@code publish}.
+     */
     List<Element> children(String name) {
         return action.children().stream()
                 .filter(child -> child.is(name, pubsub.namespace()))
@@ -80,7 +83,7 @@ record PubSubRequest(Jid sender, boolean isSet, Element pubsub, Element action, 
         return form;
     }
 
-    /** Starts a child of the response. */
+    /** Returns a builder for an element of the response with this name. */
     Element.Builder element(String name) {
         return Element.of(name, pubsub.namespace());
     }

@@ -24,7 +24,9 @@ import org.trestle.xmpp.xml.Element;
 /** Subscribes, unsubscribes, and lists an entity's own subscriptions and affiliations (XEP-0060 5.6, 5.7, 6.1 and 6.2). */
 record SubscriberOperations(NodeRepository nodes, PubSubRequest request, PresenceSubscribers contacts) {
 
-    /** An entity has one subscription per JID, so subscribing again changes nothing. */
+    /**
+     * Subscribes a JID to a node. A JID has at most one subscription per node, so subscribing again changes nothing.
+     */
     Optional<Element> subscribe() throws StanzaErrorException {
         Jid subscriber = PubSubRequest.jid(request.action());
         if (!subscriber.bare().equals(request.sender().bare())) {
@@ -97,7 +99,10 @@ record SubscriberOperations(NodeRepository nodes, PubSubRequest request, Presenc
                 .attribute("subscription", state);
     }
 
-    /** Returns the sender's subscriptions or affiliations, depending on the request, among the nodes of this account. */
+    /**
+     * Returns the sender's subscriptions or affiliations, whichever the request asks for, at the pubsub nodes that are
+     * stored with the transaction's account.
+     */
     List<Element> ownEntries() {
         String only = request.optionalNode();
         Jid sender = request.sender();

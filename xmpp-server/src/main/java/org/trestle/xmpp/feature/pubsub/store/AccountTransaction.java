@@ -20,11 +20,11 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.StanzaErrorException;
 
 /**
- * A view of one account's records, together with the writes and events that one request has produced so far.
+ * A transaction on one account's stored pubsub data. It collects the writes and the event notifications of one request.
  *
- * <p>Reads look synchronous but never block. A read of a record that has not been loaded aborts the {@link Work}, which
- * {@link PubSubStore} runs again with a new transaction once the record has arrived. The work also runs again if its commit
- * conflicts with another. It must therefore have no effects other than on the transaction.
+ * <p>Reads look synchronous but never block. Reading a record that has not been loaded aborts the {@link Work};
+ * {@link PubSubStore} loads the record and runs the work again with a new transaction. The work also runs again if its
+ * commit conflicts with another one. It must therefore have no side effects outside the transaction.
  */
 public final class AccountTransaction {
     /** Computes the result of a request, and its writes and events. */
@@ -71,7 +71,10 @@ public final class AccountTransaction {
         return sizes;
     }
 
-    /** Loads several records with one query, so that {@link #get} does not abort the work for each of them. */
+    /**
+     * Loads several records with one query. Otherwise each {@link #get} of a record that is not loaded would abort and
+     * restart the transaction.
+     */
     public void load(List<String> keys) {
         cache.load(keys.stream().filter(key -> !puts.containsKey(key)).toList());
     }
@@ -86,7 +89,7 @@ public final class AccountTransaction {
     }
 
     public void put(String key, byte[] value) {
-        if (!Arrays.equals(get(key), value)) { // The read also lets the store credit the old value to the quota.
+        if (!Arrays.equals(get(key), value)) { // Reading the old value first also lets the store subtract its size from the account's quota.
             puts.put(key, value);
         }
     }
@@ -137,7 +140,10 @@ public final class AccountTransaction {
         return nodeChanges.values();
     }
 
-    /** Returns the argument of {@link #avatarChanged}, or null if the avatar is unchanged. */
+    /**
+     * Returns the new avatar hash that this transaction has set. The result is empty if the avatar was removed, and
+     * null if it is unchanged.
+     */
     @Nullable
     String avatarHash() {
         return avatarHash;
@@ -147,7 +153,10 @@ public final class AccountTransaction {
         return !(puts.isEmpty() && deletedKeys.isEmpty() && deletedPrefixes.isEmpty());
     }
 
-    /** Adds the writes, on the condition that nothing that the transaction has read has changed. */
+    /**
+     * Adds the transaction's writes to {@code write}. They are applied only if none of the records that the transaction
+     * has read has changed.
+     */
     void addTo(StoreWrite write) {
         String owner = account.toString();
         cache.pages().forEach(write::ifUnchanged);

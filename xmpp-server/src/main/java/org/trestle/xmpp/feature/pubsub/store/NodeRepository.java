@@ -24,14 +24,16 @@ import org.trestle.xmpp.stanza.StanzaErrorException;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * The nodes that one account stores for one service, within a transaction. The service is the account itself for PEP. The
- * methods check limits and emit events; their callers check permissions.
+ * Reads and writes, within a transaction, the pubsub nodes that one account has created at one service. For PEP, the
+ * service is the account itself. The methods check limits and emit events; their callers check permissions.
  *
- * <p>A node is one record, and each item is another. An item's key contains its time of publication and its ID, so the keys
- * alone give the order, the IDs and the expiry of the items.
+ * <p>Each node and each item is one record. An item's key contains its time of publication and its ID, so the order,
+ * the IDs and the expiry of the items can be determined from the keys alone.
  */
 public final class NodeRepository {
-    /** The key of the vcard-temp element as its client sent it, without the photo. */
+    /**
+     * The record key of the account's vcard-temp element, which is stored as the client sent it but without the photo.
+     */
     public static final String VCARD_KEY = "vcard";
 
     /** Separates the parts of a key. XML cannot contain this character. */
@@ -124,8 +126,8 @@ public final class NodeRepository {
     }
 
     /**
-     * Returns the node with a submitted configuration. The bookmark node keeps its item limit, because a client that asks
-     * for a lower one would delete the bookmarks of the account's other clients.
+     * Returns the node with the submitted configuration form applied. The item limit of the bookmark node cannot be
+     * lowered, because one client could otherwise delete the bookmarks of the account's other clients.
      */
     public PubSubNode configured(PubSubNode node, DataForm form) throws StanzaErrorException {
         PubSubConfig config = node.config().with(form);
@@ -164,7 +166,7 @@ public final class NodeRepository {
         transaction.put(nodeKey(node.name()), value);
         transaction.nodeChanged(service, node.name(), node);
         if (before != null && !before.config().equals(node.config())) {
-            evict(before); // A longer lifetime must not bring expired items back.
+            evict(before); // Evict under the old configuration too, so that a longer lifetime does not revive expired items.
             evict(node);
             itemsChanged(node, false);
         }
@@ -275,7 +277,7 @@ public final class NodeRepository {
                         "payload-too-big",
                         "a payload of this node can have at most " + maxBytes + " bytes");
             }
-            time = Math.max(time + 1, item.publishedMillis()); // The order must not depend on the clocks of the nodes.
+            time = Math.max(time + 1, item.publishedMillis()); // Each item's time is at least one millisecond after the previous item's, so the order is correct even if the clocks of the cluster nodes differ.
             String digits = Long.toString(time);
             String key = itemPrefix(node) + "0".repeat(TIME_DIGITS - digits.length()) + digits + item.id();
             String replaced = keysById.put(item.id(), key);
@@ -292,7 +294,10 @@ public final class NodeRepository {
         itemsChanged(node, true);
     }
 
-    /** Refuses a bookmark instead of evicting another. All bookmarks must also fit in one response, because clients do not page. */
+    /**
+     * Refuses a new bookmark if the bookmark node is full, instead of evicting the oldest bookmark. The node is also
+     * full if the bookmarks would not fit into one response, because clients do not request further pages.
+     */
     private static void requireRoomForBookmarks(List<ItemKey> keys) throws StanzaErrorException {
         if (keys.size() > PubSubLimits.MAX_ITEMS_PER_NODE
                 || keys.stream().mapToLong(ItemKey::bytes).sum() > PubSubLimits.MAX_RESPONSE_BYTES) {
@@ -316,7 +321,10 @@ public final class NodeRepository {
         }
     }
 
-    /** Deletes items. Each gets a notification of its own, because some clients read only the first retraction of an event. */
+    /**
+     * Deletes items. A separate notification is sent for each item, because some clients process only the first
+     * retraction in an event.
+     */
     public void retract(PubSubNode node, List<ItemKey> keys, boolean notify) {
         for (ItemKey key : keys) {
             transaction.delete(key.key());
@@ -347,7 +355,7 @@ public final class NodeRepository {
             Element info = avatarInfo(lastItem(node));
             transaction.avatarChanged(info == null ? "" : Objects.requireNonNull(info.attribute("id")));
         } else if (edited && isPepNode(node, PubSubNamespaces.VCARD4)) {
-            transaction.delete(VCARD_KEY); // The vcard-temp form is derived from the vCard4 from now on.
+            transaction.delete(VCARD_KEY); // Delete the stored vcard-temp, so that it is derived from the new vCard4.
         } else if (edited && isPepNode(node, PubSubNamespaces.BOOKMARKS)) {
             transaction.markBookmarksChanged();
         }

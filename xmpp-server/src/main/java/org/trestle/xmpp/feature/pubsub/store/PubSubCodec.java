@@ -64,7 +64,7 @@ public final class PubSubCodec {
                 for (int count = in.readInt(); count > 0; count--) {
                     values.add(in.readUTF());
                 }
-                if (option != null) { // A later release may have more options.
+                if (option != null) { // Options that only a later release knows are skipped.
                     options.put(option, List.copyOf(values));
                 }
             }

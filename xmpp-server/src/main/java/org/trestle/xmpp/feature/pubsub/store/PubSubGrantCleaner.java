@@ -16,8 +16,9 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.StanzaErrorException;
 
 /**
- * Removes the affiliations and subscriptions of deleted accounts and call bridges from the nodes of other accounts, so that a
- * new account with the same name does not inherit them. It also releases the names of the deleted accounts' service nodes.
+ * Removes the affiliations and subscriptions of deleted accounts and call bridges from the pubsub nodes of other
+ * accounts, so that a new account with the same name does not inherit them. It also frees the names of the nodes that
+ * the deleted accounts created at a pubsub service.
  */
 public final class PubSubGrantCleaner implements DeletedNames.Cleaner {
     private final PubSubStore store;
@@ -45,7 +46,10 @@ public final class PubSubGrantCleaner implements DeletedNames.Cleaner {
         return steps;
     }
 
-    /** Returns whether the node exists. A ban is kept, because it grants nothing. */
+    /**
+     * Removes the affiliations and subscriptions of deleted JIDs from one pubsub node, and returns whether the node
+     * exists. Outcast affiliations are kept, because they grant no rights.
+     */
     private static boolean clean(
             AccountTransaction transaction, PubSubIndexStore.Location location, Predicate<String> deleted)
             throws StanzaErrorException {

@@ -32,14 +32,18 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.stanza.StanzaErrorException;
 
 /**
- * The replicated tables that index the accounts' records, for lookups that must not wait for the disk or that cannot start
- * from the account. They change in the same command as the records. Thread-safe.
+ * Replicated in-memory indexes of the pubsub data that is stored on disk per account. They serve lookups that must not
+ * wait for the disk, or that do not know which account stores the data. An index is updated by the same log command as
+ * the data. Thread-safe.
  */
 public final class PubSubIndexStore {
     /** Maps "service/node" to the account that stores a node of a publish-subscribe service. */
     static final String NAMES = "pubsub-nodes";
 
-    /** Maps a node that has affiliations or subscriptions to the hash codes of their bare JIDs. */
+    /**
+     * The table that maps each pubsub node to the hash codes of the JIDs that are affiliated with it or subscribed to
+     * it.
+     */
     static final String MEMBERS = Accounts.DATA_TABLE_PREFIX + "pubsub-members";
 
     /** Maps an account to the SHA-1 hash of its avatar. */
@@ -51,7 +55,7 @@ public final class PubSubIndexStore {
     /** Receives the changes of avatars on the thread that applies the log. */
     @FunctionalInterface
     public interface AvatarListener {
-        /** {@code oldHash} is null if the account had no avatar. */
+        /** Called when an account's avatar has changed. {@code oldHash} is null if the account had no avatar. */
         void changed(String account, @Nullable String oldHash);
     }
 
@@ -96,7 +100,10 @@ public final class PubSubIndexStore {
                 .toList();
     }
 
-    /** Returns the accounts that store nodes of the service with which the entity may be affiliated or to which it may be subscribed. */
+    /**
+     * Returns the accounts whose records must be searched for the entity's affiliations and subscriptions at a pubsub
+     * service. The index stores only hashes, so the result may include accounts in which nothing is found.
+     */
     public Set<BareJid> creatorsOfNodesInvolving(Jid service, Jid entity) {
         Set<BareJid> creators = new LinkedHashSet<>();
         if (entity.bare() instanceof BareJid account) {
@@ -111,7 +118,10 @@ public final class PubSubIndexStore {
         return creators;
     }
 
-    /** Returns the nodes in which the {@link String#hashCode} of a member's bare JID or of its domain matches. */
+    /**
+     * Returns the pubsub nodes that have a matching affiliate or subscriber. {@code matches} is applied to the
+     * {@link String#hashCode} of the member's bare JID, of its domain, and of its domain's first label.
+     */
     public List<Location> nodesWithMembers(IntPredicate matches) {
         List<Location> nodes = new ArrayList<>();
         for (Iterator<Row> rows = tables.rowsFrom(MEMBERS, 0); rows.hasNext(); ) {
@@ -125,7 +135,10 @@ public final class PubSubIndexStore {
         return nodes;
     }
 
-    /** Releases the names of the service nodes whose accounts have been deleted, together with their records. */
+    /**
+     * Frees the names of the pubsub service nodes that deleted accounts had created. The nodes themselves were deleted
+     * with those accounts.
+     */
     public CompletionStage<Void> releaseNames(Predicate<String> isDeleted) {
         Change.Builder change = Change.of();
         List<Row> stale = tables.rows(NAMES).stream()
@@ -138,7 +151,7 @@ public final class PubSubIndexStore {
                 : tables.commit(change.build()).thenCompose(outcome -> releaseNames(isDeleted));
     }
 
-    /** Adds the table writes that correspond to the writes of a transaction. */
+    /** Adds the index updates for a transaction's writes to {@code change}. */
     void addTo(Change.Builder change, AccountTransaction transaction) throws StanzaErrorException {
         String account = transaction.account().toString();
         String hash = transaction.avatarHash();
@@ -192,7 +205,11 @@ public final class PubSubIndexStore {
         }
     }
 
-    /** The first label of each domain is included because a call bridge, whose name it may be, can be deleted with all its users. */
+    /**
+     * Returns the hash codes under which a node's affiliates and subscribers are indexed: those of each bare JID, its
+     * domain and the domain's first label. The first label may be the name of a call bridge, and deleting a bridge must
+     * find all JIDs at its domain.
+     */
     private static byte[] memberHashes(PubSubNode node) {
         int[] hashes = Stream.concat(node.affiliations().keySet().stream(), node.subscriptions().stream())
                 .flatMap(member -> Stream.of(

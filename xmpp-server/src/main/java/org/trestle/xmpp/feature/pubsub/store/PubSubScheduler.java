@@ -23,15 +23,16 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.stanza.StanzaErrorException;
 
 /**
- * Admits and orders the work that peers cause. The tasks of one bare JID run one at a time, which keeps its requests in order
- * and gives every peer the same share of the store. The waiting tasks are limited per peer and in total. Thread-safe.
+ * Queues the pubsub work that clients and remote entities cause. The tasks of one bare JID run one at a time. This
+ * keeps its requests in order, and shares the store fairly among senders. The memory of waiting tasks is limited per
+ * bare JID and in total. Thread-safe.
  */
 public final class PubSubScheduler {
     private static final Logger LOG = LoggerFactory.getLogger(PubSubScheduler.class);
 
     private static final int HEAP_PERCENT = 4;
 
-    /** One peer may use this fraction of the budget. */
+    /** One bare JID may use the memory budget for waiting requests divided by this number. */
     private static final int PEER_SHARE_DIVISOR = 3;
 
     private static final int TASK_BYTES = 1024;
@@ -62,10 +63,11 @@ public final class PubSubScheduler {
     }
 
     /**
-     * Runs a task after the peer's earlier ones. The task gets the caller's event loop, on which it also starts.
+     * Runs a task after the earlier tasks of the same bare JID. The task starts on the caller's event loop, and
+     * receives that loop as its argument.
      *
      * @param requestBytes the size of the stanza that the task holds
-     * @return fails with a {@link StanzaErrorException} if too many tasks are waiting
+     * @return a stage that fails with a {@link StanzaErrorException} if too many tasks are waiting
      */
     public <T> CompletionStage<T> submit(Jid peer, int requestBytes, Function<Executor, CompletionStage<T>> task) {
         Jid key = peer.bare();
@@ -85,7 +87,10 @@ public final class PubSubScheduler {
         });
     }
 
-    /** Submits a task that has no requester to report a failure to. The peer's next presence causes the task again. */
+    /**
+     * Submits a task whose failure is only logged, because there is no requester to report it to. A failed task is not
+     * retried here; the peer's next presence triggers it again.
+     */
     public void background(Jid peer, Function<Executor, CompletionStage<?>> task) {
         submit(peer, 0, loop -> task.apply(loop).thenAccept(result -> {})).whenComplete((done, failure) -> {
             if (failure != null) {

@@ -21,8 +21,8 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.stanza.StanzaErrorException;
 
 /**
- * Runs {@linkplain AccountTransaction transactions} on the keyed records of accounts. A transaction commits as one
- * conditional command, and is retried if another node has written first. Thread-safe.
+ * Runs {@linkplain AccountTransaction transactions} on the stored pubsub data of accounts. A transaction commits as one
+ * conditional log command, and is retried if another cluster node has changed the same data first. Thread-safe.
  */
 public final class PubSubStore {
     private static final int MAX_ATTEMPTS = 50;
@@ -42,7 +42,7 @@ public final class PubSubStore {
         this.index = new PubSubIndexStore(cluster);
     }
 
-    /** Returns whether every member of the cluster has a store. */
+    /** Returns whether the persistent store can be used, which requires that every cluster node has one. */
     public boolean isAvailable() {
         return store.isAvailable();
     }
@@ -52,12 +52,13 @@ public final class PubSubStore {
     }
 
     /**
-     * Runs a transaction. A change completes when every reachable node has applied it, so a client that learns of the
-     * change can read it on any node.
+     * Runs a transaction. If it writes, the result completes only when every reachable cluster node has applied the
+     * change, so that a client that learns of the change can read it on any node.
      *
      * @param sender the session on whose behalf the change is committed, or null
      * @param executor runs the work and completes the result
-     * @return fails with the work's {@link StanzaErrorException}, a {@link StoreException}, or the failure of the commit
+     * @return a stage that fails with the work's {@link StanzaErrorException}, a {@link StoreException}, or the failure
+     *     of the commit
      */
     public <T> CompletionStage<Committed<T>> run(
             BareJid account, @Nullable Endpoint sender, Executor executor, AccountTransaction.Work<T> work) {

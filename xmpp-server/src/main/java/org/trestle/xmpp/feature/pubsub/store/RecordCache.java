@@ -17,7 +17,10 @@ import org.trestle.xmpp.jid.BareJid;
 
 /** The records of one account that a transaction has read so far. It is used by one thread at a time. */
 final class RecordCache {
-    /** Aborts a run of a transaction that needs records which have not been read yet. */
+    /**
+     * Thrown when a transaction reads records that have not been loaded yet. The transaction is run again once they are
+     * loaded.
+     */
     static final class MissException extends RuntimeException {
         private static final long serialVersionUID = 1L;
 
@@ -44,12 +47,15 @@ final class RecordCache {
         this.owner = account.toString();
     }
 
-    /** Returns the pages on which a write depends. */
+    /** Returns all query results that the transaction has read. Its commit is conditional on these being unchanged. */
     List<KeyedPage> pages() {
         return pages;
     }
 
-    /** Adds the result of a query. Returns the query for the next page of a listing, or null. */
+    /**
+     * Adds one page of query results to the cache. Returns the query for the next page if a key listing is incomplete,
+     * and otherwise null.
+     */
     @Nullable
     KeyQuery add(KeyQuery query, KeyedPage page) {
         pages.add(page);

@@ -24,8 +24,9 @@ import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 
 /**
- * The notifications that the available resources of contacts on other servers and on components want from each account.
- * They are replicated, because a contact's presence arrives on one node and the account may publish on any. Thread-safe.
+ * Stores which PEP notifications ("+notify") each available resource of a remote contact wants from each account.
+ * Remote contacts are those on other servers or on components. The data is replicated, because a contact's presence
+ * arrives at one cluster node and the account may publish on any. Thread-safe.
  */
 public final class RemoteInterestStore {
     static final String TABLE = Accounts.DATA_TABLE_PREFIX + "pubsub-remote";
@@ -34,13 +35,19 @@ public final class RemoteInterestStore {
     private static final int MAX_ROWS = 100_000;
     private static final int MAX_SWEPT_ROWS = 100;
 
-    /** A resource whose unavailable presence was lost is forgotten after this time without presence. */
+    /**
+     * A resource's entry expires after this time without presence from it. This removes resources whose unavailable
+     * presence never arrived.
+     */
     private static final long LIFETIME_MILLIS = Duration.ofDays(14).toMillis();
 
     private static final long REFRESH_MILLIS = Duration.ofDays(1).toMillis();
     private static final ByteFormat FORMAT = new ByteFormat(1);
 
-    /** The interests of a resource, the capabilities from which they were learned, and when the row was written. */
+    /**
+     * The PEP nodes for which a remote resource wants notifications, the entity capabilities from which that was
+     * learned, and when the row was written.
+     */
     public record Entry(Jid resource, String capabilities, NotificationInterests interests, long writtenMillis) {}
 
     private final Tables tables;
@@ -87,7 +94,10 @@ public final class RemoteInterestStore {
                 .toList();
     }
 
-    /** Stores a resource's interests, and evicts the contact's oldest resource if necessary. The result is false if the table is full. */
+    /**
+     * Stores the PEP nodes for which a resource wants notifications, and evicts the contact's oldest resource if it has
+     * too many. The result is false if the table is full.
+     */
     public CompletionStage<Boolean> put(
             BareJid account, Jid resource, String capabilities, NotificationInterests interests) {
         String key = key(account, resource);
@@ -114,7 +124,10 @@ public final class RemoteInterestStore {
                 : tables.commit(built).thenApply(outcome -> admitted && outcome.applied());
     }
 
-    /** Deletes the expired rows in the next slice of the table, so that every write also does some of the cleanup. */
+    /**
+     * Adds the deletion of expired rows to {@code change}. Each call examines the next few rows of the table, so the
+     * cleanup is spread over all writes.
+     */
     private void sweep(Change.Builder change, String exceptKey) {
         int size = tables.size(TABLE);
         Iterator<Row> rows = tables.rowsFrom(

@@ -23,8 +23,9 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.ElementContent;
 
 /**
- * The vcard-temp view of an account's profile (XEP-0054). The photo is stored only in the PEP avatar nodes (XEP-0398), and
- * the other properties are also published as vCard4 (XEP-0292). The access rules of those nodes apply to this view.
+ * Presents an account's profile as a vcard-temp (XEP-0054). The photo is stored only in the PEP avatar nodes
+ * (XEP-0398), and the other properties are also published to the PEP node for vCard4 (XEP-0292). The access rules of
+ * these PEP nodes therefore also apply to the vcard-temp.
  */
 public final class AccountVCard {
     public static final String NAMESPACE = VCardConverter.TEMP;
@@ -34,7 +35,10 @@ public final class AccountVCard {
 
     private AccountVCard() {}
 
-    /** Returns the part of the vCard that is in readable nodes, or null if there is no such part. */
+    /**
+     * Returns the account's vcard-temp, or null if nothing in it is readable. The photo and the other properties are
+     * each included only if {@code isReadable} accepts the PEP node that stores them.
+     */
     public static @Nullable Element read(AccountTransaction transaction, Predicate<PubSubNode> isReadable) {
         Element properties = properties(transaction, isReadable);
         Element photo = photo(NodeRepository.personal(transaction), isReadable);
@@ -98,7 +102,8 @@ public final class AccountVCard {
             }
         }
         Element properties = rest.build();
-        // A client that only changes the photo must not overwrite the vCard4 properties that vcard-temp lacks.
+        // Rewrite the vCard4 only if something other than the photo has changed. Rewriting it loses the vCard4
+        // properties that vcard-temp cannot express.
         if (!properties.equals(properties(transaction, node -> true))) {
             writeVCard4(transaction, VCardConverter.toVCard4(properties));
             transaction.put(NodeRepository.VCARD_KEY, PubSubCodec.encodeElement(properties));
@@ -111,7 +116,10 @@ public final class AccountVCard {
         nodes.publish(publicNode(nodes, PubSubNamespaces.VCARD4), ITEM_ID, transaction.account(), vcard4);
     }
 
-    /** Returns an existing node unchanged. A new node is open, because a vcard-temp is public (XEP-0054 6). */
+    /**
+     * Returns the PEP node with this name, and creates it if necessary. A new node gets the access model "open",
+     * because a vcard-temp is public (XEP-0054 6). An existing node keeps its access model.
+     */
     private static PubSubNode publicNode(NodeRepository nodes, String name) throws StanzaErrorException {
         PubSubNode node = nodes.find(name);
         PubSubNode initial = nodes.initial(name);

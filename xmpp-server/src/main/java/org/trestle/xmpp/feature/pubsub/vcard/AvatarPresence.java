@@ -11,8 +11,8 @@ import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * Adds the hash of an account's avatar to its available presence (XEP-0398 4). Presence of an account without an avatar costs
- * one lookup and is not parsed, and presence of a guest costs nothing.
+ * Adds the hash of an account's avatar to its available presence (XEP-0398 4). The presence is parsed only if the
+ * account has an avatar, which takes one lookup to determine. For guests, even that lookup is skipped.
  */
 public final class AvatarPresence {
     private static final String UPDATE = "vcard-temp:x:update";
