@@ -166,7 +166,9 @@ public final class AvModerationService implements JitsiService {
             request.refuse(StanzaError.of(Condition.ITEM_NOT_FOUND, "the meeting has no participant with this JID"));
         } else if (MediaModeration.of(data().get(room), media).enabled()) {
             request.reportFailure(setApproval(room, media, occupant, allowed));
-        } else if (allowed) { // Moderation is off, so there is no approval to store. Only tell the participant that the moderator asks them to unmute.
+        } else if (allowed) {
+            // Moderation is off, so there is no approval to store. Only tell the participant that the moderator asks
+            // them to unmute.
             String by = room + "/" + request.sender().nick();
             meetings().send(this, room, target, new AvModerationNotices(room, media).approved(true, by));
         }

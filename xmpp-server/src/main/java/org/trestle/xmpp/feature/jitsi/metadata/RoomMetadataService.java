@@ -54,7 +54,9 @@ public final class RoomMetadataService implements JitsiService {
     public void start(Meetings all) {
         meetings = all;
         data = all.json("metadata", (room, before, after) -> {
-            if (!after.isEmpty()) { // Send the new metadata to all occupants. Empty metadata is not sent, because it means that the meeting has ended.
+            if (!after.isEmpty()) {
+                // Send the new metadata to all occupants. Empty metadata is not sent, because it means that the meeting
+                // has ended.
                 all.send(this, room, occupant -> true, Json.message(room, json -> {
                     json.writeStringField("type", TYPE);
                     json.writeFieldName("metadata");

@@ -41,7 +41,8 @@ public record TokenSettings(String issuer, KeyType proof, String key, boolean gu
                                 KeyType.valueOf(in.readUTF()),
                                 in.readUTF(),
                                 in.readBoolean(),
-                                in.available() > 0 && in.readBoolean())); // Rows written by earlier releases lack this last field.
+                                // Rows written by earlier releases lack this last field.
+                                in.available() > 0 && in.readBoolean()));
     }
 
     /**

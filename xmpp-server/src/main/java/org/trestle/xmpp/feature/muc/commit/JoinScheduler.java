@@ -79,8 +79,9 @@ public final class JoinScheduler {
                 .toCompletableFuture();
         Runnable unlessClosed = () -> {
             if (sender.isClosed()) {
+                // Skip the join: the sender's session has ended, so its occupant would never be removed.
                 completed.complete(
-                        null); // Skip the join: the sender's session has ended, so its occupant would never be removed.
+                        null);
             } else {
                 attempt.run();
             }

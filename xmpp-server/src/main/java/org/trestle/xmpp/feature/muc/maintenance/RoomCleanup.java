@@ -106,8 +106,10 @@ public final class RoomCleanup implements AutoCloseable {
     void checkAll() {
         List<String> addresses = ledger.addresses();
         synchronized (lock) {
+            // Also recheck the rooms whose cleanup failed here. Another node may have removed them since, and the alarm
+            // must then be cleared.
             addresses.addAll(
-                    failed); // Also recheck the rooms whose cleanup failed here. Another node may have removed them since, and the alarm must then be cleared.
+                    failed);
             enqueue(addresses, Duration.ZERO);
         }
     }

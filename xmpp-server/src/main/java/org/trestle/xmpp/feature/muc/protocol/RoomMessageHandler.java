@@ -121,7 +121,9 @@ final class RoomMessageHandler {
                             content, OccupantIds.element(event.occupant()), MucElements.delay(live.address(), now))
                     .bytes();
             store.put(change, live, room.with(new Room.Subject(sender.nick(), later, now)));
-            store.publish(change, live, List.of(event), origin); // The subject change is not added to the history, because joining users receive the current subject separately.
+            // The subject change is not added to the history, because joining users receive the current subject
+            // separately.
+            store.publish(change, live, List.of(event), origin);
             return change.build();
         }
         HistoryEntry entry =
@@ -201,8 +203,10 @@ final class RoomMessageHandler {
         }
         Jid from = RoomStanzaDispatcher.from(message);
         boolean isAdmin = room.affiliation(from).atLeast(Affiliation.ADMIN);
+        // Administrators may always invite, even from outside the room. Other occupants may not invite to a meeting
+        // whose lobby is on (a members-only meeting), because the invitee would bypass the lobby.
         Occupant sender =
-                isAdmin ? live.occupantOf(session) : sender(live, session); // Administrators may always invite, even from outside the room. Other occupants may not invite to a meeting whose lobby is on (a members-only meeting), because the invitee would bypass the lobby.
+                isAdmin ? live.occupantOf(session) : sender(live, session);
         boolean hasLobby = room.config().membersOnly() && store.rules(live).areMeetings();
         RoomException.when(
                 !isAdmin && (!room.config().allowInvites() || hasLobby),

@@ -87,7 +87,9 @@ final class RoomOwnerHandler {
         RoomRules rules = store.rules(live);
         for (String owner : room.affiliations().keySet()) {
             if (rules.isRequired(Jid.of(
-                    owner))) { // A user that the meeting depends on, such as the Jitsi focus, stays an owner even if the form omits it.
+                    owner))) {
+                // A user that the meeting depends on, such as the Jitsi focus, stays an owner even if the form omits
+                // it.
                 now = now.with(owner, Affiliation.OWNER);
             }
         }

@@ -77,7 +77,8 @@ public final class RoomPresenceHandler {
         }
         Change.Builder change = Change.of();
         store.put(change, live, present, known.version());
-        if (x != null) { // An occupant that sends the MUC element again is rejoining, so send it the room's state again.
+        if (x != null) {
+            // An occupant that sends the MUC element again is rejoining, so send it the room's state again.
             store.publish(change, live, List.of(new Joined(session, List.of(), HistoryRequest.of(x, now))), origin);
         } else if (known.primary()) {
             store.publish(change, live, List.of(new PresenceChanged(nick, List.of(), Reason.NONE)), origin);
@@ -125,8 +126,9 @@ public final class RoomPresenceHandler {
             room = withRuleAffiliation(rules, live, before, from);
             admit(live, room, from, nick, x);
             if (room.config().membersOnly() && !room.affiliation(from).atLeast(Affiliation.MEMBER)) {
+                // A non-member who was admitted by password becomes a member.
                 room = room.with(
-                        from.bare().toString(), Affiliation.MEMBER); // A non-member who was admitted by password becomes a member.
+                        from.bare().toString(), Affiliation.MEMBER);
             }
         }
         Occupant holder = live.byNickname(nick);

@@ -154,7 +154,9 @@ public final class RoomStanzaDispatcher {
                 committer.inOrder(
                         presence,
                         sender,
-                        () -> { // Check again, because the sender's earlier requests have now finished, and one of them may have joined the room.
+                        () -> {
+                            // Check again, because the sender's earlier requests have now finished, and one of them may
+                            // have joined the room.
                             if (missedRemoval(presence, as, sender)) {
                                 sender.deliver(RoomPresenceHandler.gone(as, from(presence)), null);
                             } else {
@@ -268,8 +270,9 @@ public final class RoomStanzaDispatcher {
             boolean mayBeDuplicate = sender.mayBeResending()
                     || (sender instanceof ClientSession session
                             && session.management().inbound().hasRecentlyMigrated());
+            // Read the sequence number now, because it is available only while this stanza is being routed.
             int number =
-                    sender.sequenceNumber(); // Read it now: it is available only while this stanza is being routed.
+                    sender.sequenceNumber();
             if (sender instanceof ClientSession session
                     && session.management().inbound().wasCommitted(number)) {
                 return;

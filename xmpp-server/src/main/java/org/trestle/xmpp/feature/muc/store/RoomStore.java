@@ -407,9 +407,11 @@ public final class RoomStore {
      * length.
      */
     List<Row> history(LiveRoom live) {
+        // Read the hidden keys before the rows. A key stops being hidden when its row is deleted, so the opposite order
+        // could return a rejected message.
         Set<String> hidden =
                 rejectedMessages
-                        .keys(); // Read the hidden keys before the rows. A key stops being hidden when its row is deleted, so the opposite order could return a rejected message.
+                        .keys();
         List<Row> rows = new ArrayList<>(tables.rows(EVENTS, live.address() + "/"));
         rows.removeIf(row -> row.key().endsWith("/" + TRANSIENT_SUFFIX) || hidden.contains(row.key()));
         return rows;

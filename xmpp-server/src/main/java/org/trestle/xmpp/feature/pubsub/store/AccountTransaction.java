@@ -89,7 +89,8 @@ public final class AccountTransaction {
     }
 
     public void put(String key, byte[] value) {
-        if (!Arrays.equals(get(key), value)) { // Reading the old value first also lets the store subtract its size from the account's quota.
+        // Reading the old value first also lets the store subtract its size from the account's quota.
+        if (!Arrays.equals(get(key), value)) {
             puts.put(key, value);
         }
     }

@@ -166,7 +166,8 @@ public final class NodeRepository {
         transaction.put(nodeKey(node.name()), value);
         transaction.nodeChanged(service, node.name(), node);
         if (before != null && !before.config().equals(node.config())) {
-            evict(before); // Evict under the old configuration too, so that a longer lifetime does not revive expired items.
+            // Evict under the old configuration too, so that a longer lifetime does not revive expired items.
+            evict(before);
             evict(node);
             itemsChanged(node, false);
         }
@@ -277,7 +278,9 @@ public final class NodeRepository {
                         "payload-too-big",
                         "a payload of this node can have at most " + maxBytes + " bytes");
             }
-            time = Math.max(time + 1, item.publishedMillis()); // Each item's time is at least one millisecond after the previous item's, so the order is correct even if the clocks of the cluster nodes differ.
+            // Each item's time is at least one millisecond after the previous item's, so the order is correct even if
+            // the clocks of the cluster nodes differ.
+            time = Math.max(time + 1, item.publishedMillis());
             String digits = Long.toString(time);
             String key = itemPrefix(node) + "0".repeat(TIME_DIGITS - digits.length()) + digits + item.id();
             String replaced = keysById.put(item.id(), key);
