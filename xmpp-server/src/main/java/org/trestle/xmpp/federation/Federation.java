@@ -218,7 +218,10 @@ public final class Federation implements FederationControl {
         return policy.isEnabled();
     }
 
-    /** Serves a connection that another port has accepted. Must be called on its event loop while reading is suspended. */
+    /**
+     * Takes over a server-to-server connection that arrived on another port of this node. Must be called on the
+     * channel's event loop while reading is suspended.
+     */
     public CompletionStage<Void> adopt(Channel channel, ConnectionPeer peer) {
         CompletionStage<Void> moved = services.loop().inEventLoop()
                 ? CompletableFuture.completedFuture(null)
@@ -279,7 +282,10 @@ public final class Federation implements FederationControl {
         return services.connections().objection(services.connections().tls().chain(domain), domain);
     }
 
-    /** Moves the links to the standby and closes the port and all streams. Never fails, and takes a few seconds at most. */
+    /**
+     * Hands this node's outbound links over to its standby node, and closes the port and all streams. The stage never
+     * fails, and completes within a few seconds.
+     */
     public CompletionStage<Void> close() {
         CompletableFuture<Void> closed = new CompletableFuture<>();
         try {
@@ -299,7 +305,10 @@ public final class Federation implements FederationControl {
         });
     }
 
-    /** Waits for the handover of the links, and then for the streams to close. */
+    /**
+     * Polls until the outbound links have moved to the standby node and the inbound streams have closed, or until the
+     * deadline. Then completes {@code closed}.
+     */
     private void finishClosing(long deadlineNanos, CompletableFuture<Void> closed) {
         boolean overdue = System.nanoTime() - deadlineNanos > 0;
         if (overdue || !host.cluster().serving() || !links.handOver()) {

@@ -12,10 +12,10 @@ public interface FederationControl {
     CompletionStage<FederationStatus> status();
 
     /**
-     * Connects and authenticates without sending a stanza.
+     * Tests federation with a remote domain: connects and authenticates, but sends no stanza.
      *
-     * @param steps receives each step on the event loop
-     * @return the step that explains the failure, or nothing if the peer has accepted this server
+     * @param steps receives the result of each connection step, on the event loop
+     * @return the step that explains the failure, or empty if the peer has accepted this server
      */
     CompletionStage<Optional<ConnectionStep>> probe(DomainPair pair, Consumer<ConnectionStep> steps);
 

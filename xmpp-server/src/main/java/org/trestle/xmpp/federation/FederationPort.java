@@ -41,8 +41,8 @@ import org.trestle.xmpp.federation.stream.ServerConnection;
 import org.trestle.xmpp.stream.StreamError;
 
 /**
- * The server-to-server port, which accepts both STARTTLS and direct TLS, and the admission of connections from other ports.
- * Confined to the event loop of federation.
+ * Listens on the server-to-server port, which accepts both STARTTLS and direct TLS. Also admits server connections that
+ * arrive on other ports. Confined to the federation event loop.
  */
 final class FederationPort {
     private static final Logger LOG = LoggerFactory.getLogger(FederationPort.class);
@@ -155,7 +155,10 @@ final class FederationPort {
                 }));
     }
 
-    /** Starts the negotiation on a connection whose pipeline has at most a TLS handler, or closes it at a limit. */
+    /**
+     * Starts the stream negotiation on a new connection, or closes the connection if this node accepts no servers or a
+     * connection limit is reached. The pipeline must be empty or contain only a TLS handler.
+     */
     void admit(Channel channel, ConnectionPeer peer) {
         Admission.Ticket ticket = accepting && channel.isActive() ? admission.admit(peer, channel::close) : null;
         if (ticket == null) {
@@ -190,7 +193,10 @@ final class FederationPort {
                 .start();
     }
 
-    /** Serves an authenticated stream. At the domain's limit, it replaces the oldest one, whose peer has probably gone. */
+    /**
+     * Starts a session on an authenticated inbound stream. If the remote domain has reached its connection limit, its
+     * oldest stream is closed, because that one is the most likely to be dead.
+     */
     private void serve(EstablishedStream stream, DialbackResponder dialback) {
         String remote = stream.pair().remote();
         List<ServerSession> existing = services.sessions().stream()

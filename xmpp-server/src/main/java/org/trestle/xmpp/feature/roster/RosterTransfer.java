@@ -57,10 +57,11 @@ public final class RosterTransfer {
     }
 
     /**
-     * Adds roster items and subscription requests, given as {@code item} and {@code presence} elements. An item without a subscription
-     * attribute only adds groups to a known contact.
+     * Merges roster items and subscription requests, given as {@code item} and {@code presence} elements, into an
+     * account's roster. If an item has no {@code subscription} attribute and its contact is already in the roster, only
+     * the item's groups are added.
      *
-     * @return the elements that were left out, with the reasons. The stage fails if nothing was stored.
+     * @return the rejected elements, each with the reason. The stage fails if the roster change cannot be committed.
      */
     public CompletionStage<Map<Element, String>> merge(BareJid account, List<Element> elements) {
         Map<Element, String> refused = new ConcurrentHashMap<>();

@@ -6,13 +6,13 @@ import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.StanzaError;
 
 /**
- * The result that a change would have on two rosters.
+ * A planned change to the rosters of an account and one of its contacts.
  *
- * @param acting the roster of the account that requests the change
- * @param other the roster of the contact, if it is a local account
+ * @param acting the new roster of the account that requests the change
+ * @param other the new roster of the contact, if the contact is a local account
  * @param otherFirst whether the contact's clients are notified before those of the acting account
  * @param onward the stanzas to route to non-local contacts after the commit
- * @param refusal the reason why nothing is changed, or null
+ * @param refusal the error if the change is refused, or null
  */
 record RosterUpdate(
         Roster acting,

@@ -12,7 +12,10 @@ final class RosterVersions {
         return session.get(SessionAttribute.ROSTER_VERSION) >= 0;
     }
 
-    /** Records that the client has this version or is being sent the pushes that lead to it. Returns false if it already had it. */
+    /**
+     * Records that the client has this roster version, or is being sent the roster pushes that lead to it. Returns
+     * false if the client already had the version.
+     */
     static boolean advance(ClientSession session, long version) {
         boolean isNewer = session.get(SessionAttribute.ROSTER_VERSION) < version;
         if (isNewer) {

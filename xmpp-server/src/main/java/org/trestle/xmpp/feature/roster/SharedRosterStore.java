@@ -18,8 +18,8 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.StanzaError;
 
 /**
- * Adds the members of shared groups to each other's rosters, and removes them when they leave. A second row per account
- * records what was added, so that a removal restores what the user had before. Thread-safe.
+ * Adds the members of shared groups to each other's rosters, and removes them when they leave the group. A separate
+ * table records what was added to each roster, so that a removal can restore the user's own roster items. Thread-safe.
  */
 public final class SharedRosterStore {
     private static final String TABLE = Accounts.DATA_TABLE_PREFIX + "shared-contacts";
@@ -28,7 +28,7 @@ public final class SharedRosterStore {
     /** A contact that an account should have. {@code name} is empty if the contact has no display name. */
     public record SharedContact(String name, List<String> groups) {}
 
-    /** What was added for one contact, and the state that the contact had before. */
+    /** The name and groups that shared groups have added to one roster item, and the item's state before that. */
     private record Grant(String name, List<String> groups, boolean wasListed, SubscriptionState formerState) {}
 
     private final Tables tables;
@@ -46,8 +46,9 @@ public final class SharedRosterStore {
     }
 
     /**
-     * Returns the conditional change that gives an account exactly these shared contacts. It has no operations if the
-     * roster is already right. The caller must do the same for each contact.
+     * Builds the table change that makes {@code wanted} the account's complete set of shared contacts. The change
+     * applies only if the roster has not been modified in the meantime, and is empty if the roster is already up to
+     * date. It affects only this account, so the caller must also plan a change for each contact's roster.
      *
      * @throws IllegalArgumentException if the roster would exceed a limit or cannot be read
      */
@@ -96,7 +97,8 @@ public final class SharedRosterStore {
     }
 
     private static Grant grant(Contact contact, @Nullable Grant former, SharedContact shared) {
-        // Only the groups that the user has not chosen are recorded, because only those are removed later.
+        // Record only the groups that the user has not assigned to the contact. The recorded groups are removed when
+        // the contact is no longer shared, and the user's own groups must remain.
         List<String> own = ownGroups(contact, former);
         List<String> added = shared.groups().stream()
                 .filter(group -> !own.contains(group))
@@ -120,7 +122,10 @@ public final class SharedRosterStore {
                 .approved(false);
     }
 
-    /** Keeps the contact if the user had it before, or has named or grouped it since. */
+    /**
+     * Undoes the sharing of a contact. The contact stays in the roster if the user had added it before it was shared,
+     * or has since renamed it or put it in another group.
+     */
     private static Contact withdraw(Contact contact, Grant grant) {
         List<String> groups = ownGroups(contact, grant);
         boolean renamed = contact.name() != null && !contact.name().equals(grant.name());
@@ -129,7 +134,9 @@ public final class SharedRosterStore {
                 : Contact.unknown(contact.jid());
     }
 
-    /** Returns the subscriptions that existed before the grant and have not been cancelled since. */
+    /**
+     * Returns the subscriptions that existed before a shared group added the contact and have not been cancelled since.
+     */
     private static SubscriptionState remaining(Contact contact, Grant grant) {
         return SubscriptionState.NONE
                 .withTo(contact.state().to() && grant.formerState().to())
@@ -159,7 +166,10 @@ public final class SharedRosterStore {
         });
     }
 
-    /** Decodes a row. If it is unreadable, the shared contacts count as the user's own. */
+    /**
+     * Decodes the record of what shared groups have added to a roster. An unreadable row yields an empty map, so the
+     * added contacts are then treated as if the user had added them.
+     */
     private static Map<BareJid, Grant> decode(@Nullable Row row) {
         try {
             return row == null

@@ -22,7 +22,10 @@ import org.trestle.xmpp.stanza.Presence;
 public record SubscriptionCleaner(Tables tables, Executor executor) {
     private static final int MAX_CONFLICTS = 50;
 
-    /** Up to this many names, searching a row for each of them is cheaper than decoding the row. */
+    /**
+     * For up to this many deleted names, a roster row is searched for the names as raw bytes before it is decoded. For
+     * more names, decoding every row is cheaper.
+     */
     private static final int MAX_SEARCHED_NAMES = 8;
 
     /**
@@ -68,13 +71,16 @@ public record SubscriptionCleaner(Tables tables, Executor executor) {
                 .thenComposeAsync(outcome -> clean(account, deleted, outcome.applied() ? 0 : conflicts + 1), executor);
     }
 
-    /** Returns the roster with its first deleted contact unsubscribed, or null if there is nothing to change. */
+    /**
+     * Finds the first deleted contact that still has a subscription, request or pre-approval, and returns the roster
+     * with these cancelled. Returns null if there is no such contact.
+     */
     private static @Nullable Roster cleaned(Row row, Predicate<String> deleted) {
         Roster roster;
         try {
             roster = RosterCodec.decode(row.value()).withoutNotices();
         } catch (UnreadableException unreadable) {
-            return null; // An unreadable roster is treated as empty everywhere, so it grants nothing.
+            return null; // An unreadable roster is treated as empty everywhere, so it has no subscriptions.
         }
         for (Contact contact : roster.contacts()) {
             if ((contact.state() != SubscriptionState.NONE || contact.approved())

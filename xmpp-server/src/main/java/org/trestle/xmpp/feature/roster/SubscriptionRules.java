@@ -24,9 +24,9 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /**
- * Broadcasts and probes presence according to the roster, and applies subscription stanzas. The rosters of two local
- * accounts change in one command, so the subscription stanza between them is never routed; their clients receive it
- * with the change (see {@link RosterNotifier}).
+ * Broadcasts and probes presence according to the roster, and applies subscription stanzas. A subscription stanza
+ * between two local accounts is never routed. Instead, one replicated command changes both rosters, and
+ * {@link RosterNotifier} delivers the stanza to the clients together with that change.
  */
 final class SubscriptionRules implements PresenceRules {
     private final Directory directory;
@@ -120,8 +120,8 @@ final class SubscriptionRules implements PresenceRules {
     }
 
     /**
-     * Probes a contact. For a local account, only the resources that the directory lists as available are probed, each
-     * directly, and no unavailable presence is generated for the others.
+     * Probes a contact's presence. If the contact is a local account, a probe goes directly to each resource that the
+     * session directory lists as available. No unavailable presence is generated for its other resources.
      */
     private void probe(ClientSession session, Jid contact) {
         if (!(contact instanceof BareJid account) || !isAccount(contact)) {

@@ -17,9 +17,10 @@ final class SubscriptionTransitions {
     record Step(Contact contact, boolean forwarded, Presence.@Nullable Type answer) {}
 
     /**
-     * A roster after it has received a subscription stanza.
+     * The result of applying an inbound subscription stanza to a roster.
      *
-     * @param roster includes the notice for the account's clients if the stanza is delivered to them
+     * @param roster the new roster; if the account's clients must receive the stanza, it is attached as a
+     *     {@link Roster.Notice}
      * @param answer the type of the server's reply on behalf of the account, or null
      */
     record Received(Roster roster, Presence.@Nullable Type answer) {}
@@ -75,8 +76,9 @@ final class SubscriptionTransitions {
     }
 
     /**
-     * Applies a subscription request from a contact. A contact that is already subscribed or pre-approved is confirmed
-     * immediately. Of several requests, the first is stored (3.1.3).
+     * Applies a subscription request from a contact. If the contact is already subscribed or pre-approved, the server
+     * confirms the request immediately. If an earlier request is still pending, the new one is ignored (RFC 6121
+     * 3.1.3).
      */
     private static Step requested(Contact contact, SubscriptionContent content) {
         SubscriptionState state = contact.state();

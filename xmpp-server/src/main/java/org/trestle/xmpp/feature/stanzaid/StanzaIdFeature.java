@@ -17,7 +17,8 @@ import org.trestle.xmpp.xml.Element;
 /**
  * Implements XEP-0359. A normal or chat message that an account may see more than once gets a stanza ID whose
  * {@code by} attribute is that account. The ID is the same for all of the account's resources, in carbons and in the
- * offline store. It is appended to the bytes of the message; only a message that already has an ID is parsed.
+ * offline store. The ID element is appended to the serialized message, so a message is parsed only if it already
+ * contains a stanza ID.
  */
 public final class StanzaIdFeature implements Feature, RouteHooks.Stamper {
     static final String NAMESPACE = "urn:xmpp:sid:0";
@@ -40,7 +41,10 @@ public final class StanzaIdFeature implements Feature, RouteHooks.Stamper {
         context.route().stamp(this);
     }
 
-    /** Removes IDs that claim to be by this account (XEP-0359 5.2), and the other elements that only its server adds. */
+    /**
+     * Removes the elements that only the account's server may add to a message, such as stanza IDs whose {@code by}
+     * attribute is this account (XEP-0359 5.2).
+     */
     @Override
     public Message sanitized(Message message, BareJid account) {
         Payload content = ReservedElements.ofAccount(account).removeFrom(message.content());

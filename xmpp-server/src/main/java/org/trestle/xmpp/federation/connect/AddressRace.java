@@ -36,7 +36,10 @@ final class AddressRace {
     private final Runnable failed;
     private boolean finished;
 
-    /** @param remaining the candidates; those that fail and the winner are removed from this list */
+    /**
+     * @param remaining the addresses to try; an address is removed from this list when its attempt fails or wins the
+     *     race
+     */
     AddressRace(
             ConnectionContext context,
             List<Candidate> remaining,

@@ -26,7 +26,10 @@ public record ConnectionStep(Kind kind, boolean success, String description) {
             this.temporary = temporary;
         }
 
-        /** Returns the cause of a failure for users, to whom the description is not disclosed. */
+        /**
+         * Returns a short cause of the failure for error stanzas. Users are not shown the step's full description,
+         * which may contain internal addresses.
+         */
         public String summary() {
             return summary;
         }

@@ -17,7 +17,9 @@ import org.trestle.xmpp.xml.Element;
  * server. Confined to the event loop.
  */
 public final class DialbackResponder {
-    /** Each request can cause an outbound connection, so one stream may send only this many. */
+    /**
+     * The maximum number of dialback authentication requests per stream. Each request can cause an outbound connection.
+     */
     private static final int MAX_REQUESTS = 32;
 
     private final ConnectionContext context;
@@ -38,7 +40,10 @@ public final class DialbackResponder {
         this.refused = refused;
     }
 
-    /** Handles an element in the dialback namespace. {@code authenticated} is called if it has proved a domain. */
+    /**
+     * Handles an element in the dialback namespace. Calls {@code authenticated} once the peer has proved that it owns
+     * the remote domain.
+     */
     public void handle(Element request, Consumer<DomainPair> authenticated) {
         String remote = ClientHeader.domain(request.attribute("from"));
         String local = ClientHeader.domain(request.attribute("to"));
@@ -58,7 +63,8 @@ public final class DialbackResponder {
         } else if (!context.isFederated().test(local) || !context.allows(remote)) {
             refuse(pair, "this server does not federate between " + local + " and " + remote);
         } else {
-            // A valid certificate proves more than dialing back would (XEP-0344 2.4).
+            // If the peer's certificate is valid for the domain, accept it without dialing back: a certificate is the
+            // stronger proof (XEP-0344 2.4).
             connection.await(context.objection(connection.certificates(), remote), objection -> {
                 if (objection.isEmpty()) {
                     accept(pair, authenticated);

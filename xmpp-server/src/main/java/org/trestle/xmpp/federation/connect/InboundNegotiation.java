@@ -37,7 +37,9 @@ public final class InboundNegotiation implements ServerConnection.Handler {
     private @Nullable String local;
     private @Nullable DialbackResponder dialback;
 
-    /** The domains of the stream header, if the peer's certificate is valid for its domain. */
+    /**
+     * The domains in the stream header, or null unless the peer's certificate is valid for the domain that it claims.
+     */
     private @Nullable DomainPair certified;
 
     private boolean authenticated;
@@ -91,8 +93,9 @@ public final class InboundNegotiation implements ServerConnection.Handler {
     }
 
     /**
-     * Offers EXTERNAL only if it will succeed, because some servers do not fall back to dialback after a failure. Stream
-     * management is offered already, because no stream restart follows dialback.
+     * Sends the stream features for authentication. SASL EXTERNAL is offered only if the peer's certificate is valid,
+     * because some servers do not fall back to dialback after EXTERNAL has failed. Stream management is included here,
+     * because dialback is not followed by a stream restart that could offer it.
      */
     private void offerAuthentication(@Nullable DomainPair valid) {
         certified = valid;
@@ -128,7 +131,7 @@ public final class InboundNegotiation implements ServerConnection.Handler {
         } else if (tag.namespace().equals(ServerXml.DIALBACK)) {
             responder.handle(child.element(), pair -> finish(pair, EstablishedStream.DIALBACK, responder));
         } else if (tag.is("bidi", ServerXml.BIDI) || tag.is("bidi", ServerXml.BIDI_FEATURE)) {
-            bidirectional = mayBeBidirectional(); // Some servers request it in the namespace of the feature.
+            bidirectional = mayBeBidirectional(); // Some servers send <bidi/> in the stream feature's namespace.
         } else if (tag.namespace().equals(Namespaces.STREAM_MANAGEMENT)) {
             connection.sendXml(ServerXml.management("failed", ""));
         } else {

@@ -25,11 +25,11 @@ import org.trestle.xmpp.federation.stream.ServerConnection;
  * the negotiation. Confined to the event loop.
  */
 public final class OutboundConnector {
-    // A domain's DNS records can make this server connect to only this many places.
+    // The maximum number of DNS targets to try. It bounds the connections that a domain's DNS records can cause.
     private static final int MAX_TARGETS = 8;
     private static final int MAX_CANDIDATES = 16;
 
-    /** Receives the steps, followed by exactly one result. */
+    /** Receives the result of each connection step, and then exactly one call that reports success or failure. */
     public interface Listener {
         default void step(ConnectionStep step) {}
 
@@ -61,9 +61,10 @@ public final class OutboundConnector {
     }
 
     /**
-     * Connects and authenticates as the local domain.
+     * Connects to the remote domain and authenticates as the local domain.
      *
-     * @param probe whether the stream is closed at once, so that the peer must not use it for its own stanzas
+     * @param probe whether this is a connection test. A test stream is closed at once, so it is not offered to the peer
+     *     as a bidirectional stream.
      */
     public static void connect(ConnectionContext context, DomainPair pair, Listener listener, boolean probe) {
         OutboundConnector connector = new OutboundConnector(context, pair, null, listener);
@@ -71,7 +72,10 @@ public final class OutboundConnector {
         connector.start();
     }
 
-    /** Connects to verify a key. The stream counts as established if the key is valid. */
+    /**
+     * Connects to the domain's authoritative server to verify a dialback key. The listener is told that the stream is
+     * established only if the key is valid.
+     */
     static void verify(ConnectionContext context, DomainPair pair, Verification verification, Listener listener) {
         new OutboundConnector(context, pair, verification, listener).start();
     }
@@ -182,7 +186,10 @@ public final class OutboundConnector {
         channel.config().setAutoRead(true);
     }
 
-    /** Reports a step, and remembers the failure that got furthest, because it explains the outcome best. */
+    /**
+     * Reports a connection step to the listener. Also remembers the failure that occurred latest in the negotiation,
+     * because it best explains why the whole attempt failed.
+     */
     private void report(ConnectionStep step) {
         if (!step.success() && step.kind().compareTo(failure.kind()) >= 0) {
             failure = step;

@@ -24,13 +24,16 @@ import org.trestle.xmpp.xml.Token;
 final class OutboundNegotiation implements ServerConnection.Handler {
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
-    /** Receives the steps, followed by exactly one outcome. */
+    /** Receives the result of each negotiation step, and then exactly one call that reports success or failure. */
     interface Result {
         void step(ConnectionStep step);
 
         void established(EstablishedStream stream);
 
-        /** @param retryWithDialback whether the peer has refused SASL EXTERNAL, after which many servers close the stream */
+        /**
+         * @param retryWithDialback whether to reconnect and use dialback. This is the case if the peer has refused SASL
+         *     EXTERNAL, because many servers then close the stream.
+         */
         void failed(boolean retryWithDialback);
     }
 
@@ -154,7 +157,8 @@ final class OutboundNegotiation implements ServerConnection.Handler {
             state = State.DIALBACK;
             connection.sendXml(ServerXml.dialback("verify", pair, verification.streamId(), null, verification.key()));
         } else if (useExternal && offersExternal(features)) {
-            // The peer's stanzas are accepted on this stream only if its certificate has authenticated it.
+            // Request a bidirectional stream only if the peer's certificate is valid. Nothing else authenticates the
+            // stanzas that the peer sends on this stream.
             bidirectional = useBidirectional
                     && objection.isEmpty()
                     && rule.bidirectional()
@@ -167,7 +171,8 @@ final class OutboundNegotiation implements ServerConnection.Handler {
                             + Base64.getEncoder().encodeToString(pair.local().getBytes(StandardCharsets.UTF_8))
                             + "</auth>");
         } else {
-            // Older servers announce dialback only by a namespace declaration, so it is tried in any case.
+            // Try dialback even if the stream features do not list it. Older servers announce it only by a namespace
+            // declaration.
             offersManagement = features.child("sm", Namespaces.STREAM_MANAGEMENT) != null;
             state = State.DIALBACK;
             connection.sendXml(ServerXml.dialback(
@@ -232,7 +237,8 @@ final class OutboundNegotiation implements ServerConnection.Handler {
                         .noneMatch(error::startsWith);
         Kind kind = refused ? Kind.AUTHENTICATION : state.compareTo(State.ENCRYPTED) <= 0 ? Kind.TLS : Kind.STREAM;
         state = State.FINISHED;
-        // A refusal of EXTERNAL does not decide the attempt, so it must not outrank the failures of the retry.
+        // A refused SASL EXTERNAL is retried with dialback. Report it as an early step (TLS), because the failure of
+        // the latest step is shown as the cause, and that should be a failure of the retry.
         result.step(
                 refusedExternal
                         ? ConnectionStep.failed(Kind.TLS, "SASL EXTERNAL failed: " + reason + "; trying dialback")

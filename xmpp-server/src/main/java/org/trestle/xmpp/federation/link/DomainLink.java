@@ -25,14 +25,21 @@ import org.trestle.xmpp.stanza.StanzaCodec;
 import org.trestle.xmpp.stanza.StanzaError;
 
 /**
- * One node's part in the link of a pair of domains. The node is the link's owner, the owner's standby, or neither, and moves
- * between these roles as the log assigns the link. Confined to the event loop.
+ * One node's state for the outbound link from a local domain to a remote domain. The node may be the link's owner,
+ * which connects to the remote server; the owner's standby, which holds a replica of the queue; or neither. Its role
+ * changes when a replicated table assigns the link to another node. Confined to the event loop.
  */
 final class DomainLink {
-    /** After a change of the owner, stanzas wait this long so that they cannot overtake those in flight to the previous one. */
+    /**
+     * How long new stanzas are held back after the link's owner has changed, so that they cannot overtake stanzas that
+     * are still in flight to the previous owner.
+     */
     private static final Duration SETTLE_DELAY = Duration.ofMillis(100);
 
-    /** Nodes without a replica leave a lost owner's link to its standby for this long. */
+    /**
+     * When a link's owner fails, nodes without a replica of its queue wait this long before they claim the link. This
+     * lets the standby, which has the replica, claim it first.
+     */
     private static final Duration STANDBY_PRIORITY = Duration.ofSeconds(2);
 
     /** After a handover, the previous owner relays stanzas for this long, because other nodes may still send them to it. */
@@ -42,7 +49,10 @@ final class DomainLink {
     private static final Duration KEEP_ALIVE = Duration.ofSeconds(90);
     private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(10);
 
-    /** The idle timeout of a link that has no stream, and of all links while the cluster is close to its limit. */
+    /**
+     * The idle timeout of a link that is not connected. It applies to all links while their number is close to the
+     * limit.
+     */
     private static final Duration SHORT_IDLE_TIMEOUT = Duration.ofSeconds(10);
 
     private final LinkServices services;
@@ -54,7 +64,10 @@ final class DomainLink {
 
     private final StanzaBuffer waiting;
 
-    /** Stanzas from the log that the owner has not queued yet. This node sends them if it becomes the owner. */
+    /**
+     * Outbound stanzas that every node derives from the Raft log, and that the link's owner has not queued yet. This
+     * node sends them if it becomes the owner.
+     */
     private final StanzaBuffer fromLog;
 
     private final Set<StanzaSource> pausedSources = new HashSet<>(0);
@@ -63,7 +76,7 @@ final class DomainLink {
     private @Nullable OutboundQueue replica;
     private @Nullable NodeId replicaSource;
     private @Nullable ServerSession reverseStream;
-    /** Whether the owner does not answer or was declared lost. */
+    /** Whether the node that owns the link is unreachable, or the cluster has declared it lost. */
     private boolean ownerLost;
 
     private boolean ownerDeclaredLost;
@@ -77,7 +90,7 @@ final class DomainLink {
     private long lastLogIndex;
     private int lastLogNumber;
 
-    /** @param creator the local address whose stanza has caused the link, or null */
+    /** @param creator the local address whose stanza caused this link to be created, or null */
     DomainLink(LinkServices services, DomainPair pair, @Nullable Jid creator) {
         this.services = services;
         this.pair = pair;
@@ -90,7 +103,7 @@ final class DomainLink {
         this.relayUntilNanos = usedNanos;
     }
 
-    // Stanzas.
+    // Sending stanzas.
 
     /** Sends a stanza that this node has routed. {@code source} is paused while the link is congested. */
     void submit(QueuedStanza stanza, @Nullable StanzaSource source) {
@@ -105,13 +118,17 @@ final class DomainLink {
         }
     }
 
-    /** Sends a stanza from another node. If this node is not the owner, one of the two is behind in the log. */
+    /**
+     * Sends a stanza that another node has forwarded to this node as the link's owner. If this node is not the owner,
+     * one of the two nodes has not yet applied the latest change of ownership.
+     */
     void forwarded(QueuedStanza stanza) {
         if (sender == null && holds == 0) {
             hold();
         }
         if (sender == null && owner != null && relayUntilNanos - services.federation.nanos() > 0) {
-            // The stanza must reach the new owner before those that its sender's node is now holding back.
+            // Relay the stanza to the new owner at once. The forwarding node is briefly holding back its later stanzas,
+            // and this one must arrive before them.
             services.cluster.bus().sendOrQueue(owner.node(), LinkFrame.APPEND.with(stanza));
         } else {
             submit(stanza, null);
@@ -211,7 +228,7 @@ final class DomainLink {
                 || reverseStream() != null;
     }
 
-    // Ownership.
+    // Claiming and releasing ownership of the link.
 
     private boolean hasOwnersReplica() {
         return replica != null && owner != null && owner.node().equals(replicaSource);
@@ -283,7 +300,7 @@ final class DomainLink {
         started.connect();
     }
 
-    /** Starts the failover if the node owns this link. */
+    /** Starts the failover of this link if the lost node was its owner. */
     void nodeLost(NodeId node) {
         if (owner == null || sender != null || !owner.node().equals(node)) {
             return;
@@ -309,12 +326,18 @@ final class DomainLink {
         }
     }
 
-    /** Moves the link away from this node. Returns whether stanzas still have to pass through this node. */
+    /**
+     * Starts or continues the handover of the link to the standby node. Returns true while the handover is in progress
+     * or this node still holds back stanzas for the link.
+     */
     boolean handOver() {
         return sender == null ? holds > 0 : sender.handOver();
     }
 
-    /** Gives the link up because the server stops without a standby. Its stanzas are bounced. */
+    /**
+     * Releases the link and bounces its queued stanzas. Called when the server stops and no standby has taken the link
+     * over.
+     */
     void abandon() {
         if (sender != null && owner != null) {
             StanzaError error = StanzaError.of(
@@ -328,9 +351,11 @@ final class DomainLink {
         Stream.of(returned, waiting, fromLog).forEach(StanzaBuffer::drain);
     }
 
-    // The replica.
+    // The standby's replica of the owner's queue.
 
-    /** Applies a frame from the owner. {@code in} is positioned after the key. */
+    /**
+     * Applies a replication frame from the link's owner. The caller has already read the link's key from {@code in}.
+     */
     void replicate(NodeId from, LinkFrame kind, ByteBuf in) {
         if (kind == LinkFrame.RESET && sender == null) {
             dropReplica();
@@ -365,7 +390,10 @@ final class DomainLink {
         }
     }
 
-    /** Adds a stanza to the replica, or sends it if the previous owner queued it during the handover. */
+    /**
+     * Adds a stanza to the replica of the owner's queue. If this node has become the owner in the meantime, it queues
+     * the stanza for sending instead.
+     */
     void replicateAppend(NodeId from, QueuedStanza stanza) {
         OutboundQueue queue = replica;
         if (sender != null) {
@@ -386,7 +414,7 @@ final class DomainLink {
         }
     }
 
-    // Lifetime.
+    // Keep-alive and timeouts.
 
     void keepAlive() {
         keptAliveUntilNanos = services.federation.nanos() + KEEP_ALIVE.toNanos();
@@ -414,11 +442,12 @@ final class DomainLink {
     }
 
     /**
-     * Applies the timeouts. Called about once a second while the node is serving.
+     * Bounces expired stanzas, releases the link if it is idle, and claims it if its owner is lost. Called about once a
+     * second while the node is serving.
      *
      * @param up the nodes that this node can reach
      * @param crowded whether the number of links is close to its limit
-     * @return false if this node has no further part in the link
+     * @return false if this node no longer needs any state for the link
      */
     boolean tick(long now, Set<NodeId> up, boolean crowded) {
         long timeout = services.queueTimeoutNanos();
@@ -478,7 +507,7 @@ final class DomainLink {
         return sender;
     }
 
-    /** Returns whether the address has caused this link and the link has not been connected yet. */
+    /** Returns whether a stanza from this address created the link, and the link has never been connected. */
     boolean isPendingFor(Jid address) {
         return address.equals(creator) && (owner == null || (sender != null && !sender.hasConnected()));
     }

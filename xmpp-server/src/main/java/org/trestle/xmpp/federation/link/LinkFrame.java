@@ -10,7 +10,9 @@ import org.trestle.xmpp.stanza.StanzaCodec;
 enum LinkFrame {
     /** To the owner: a stanza to send. */
     FORWARD(1),
-    /** To the standby: starts a replica with the state of a queue. */
+    /**
+     * Sent to the standby node: starts a new replica of a link's queue. The stanzas follow in {@link #APPEND} frames.
+     */
     RESET(2),
     /** To the standby: a local session and the remote addresses that have its presence. */
     PRESENCE(3),
@@ -35,14 +37,14 @@ enum LinkFrame {
         this.code = code;
     }
 
-    /** Starts a frame that contains a stanza, whose addresses identify the link. */
+    /** Builds a frame of this kind that carries a stanza. The stanza's addresses identify the link. */
     ByteBuf with(QueuedStanza stanza) {
         ByteBuf out = ByteBufAllocator.DEFAULT.buffer(stanza.stanza().payload().length + 192);
         stanza.write(out.writeByte(FrameType.FEDERATION).writeByte(code));
         return out;
     }
 
-    /** Starts a frame about a link or a stream. */
+    /** Builds the header of a frame of this kind for the link or stream with this key. The caller may append a body. */
     ByteBuf about(String key) {
         ByteBuf out = ByteBufAllocator.DEFAULT
                 .buffer(128)
@@ -52,7 +54,10 @@ enum LinkFrame {
         return out;
     }
 
-    /** Consumes the first two bytes of a frame, and returns its kind, or null for a kind of a later release. */
+    /**
+     * Consumes the first two bytes of a frame and returns its kind. Returns null for an unknown kind, which a newer
+     * release may send.
+     */
     static @Nullable LinkFrame read(ByteBuf in) {
         int found = in.skipBytes(1).readByte();
         for (LinkFrame kind : ALL) {

@@ -31,7 +31,10 @@ final class LinkOwnerStore {
         this.tables = tables;
     }
 
-    /** Reports all owners now, and each change on the thread that applies the log. A released link has no owner. */
+    /**
+     * Calls {@code listener} with the current owner of each link, and then with each change, on the thread that applies
+     * the Raft log. The owner is null when a link has been released.
+     */
     Subscription follow(BiConsumer<DomainPair, @Nullable Owner> listener) {
         Subscription subscription = tables.watch(
                 TABLE,
@@ -47,7 +50,10 @@ final class LinkOwnerStore {
         return FORMAT.read(row.value(), in -> new Owner(new NodeId(in.readUTF()), in.readBoolean(), row.version()));
     }
 
-    /** Makes a node the owner, unless the link's owner is no longer {@code previous}. */
+    /**
+     * Makes {@code node} the owner of a link. This is a compare-and-set: it has no effect if the current owner is not
+     * {@code previous}.
+     */
     CompletionStage<Tables.Outcome> claim(DomainPair pair, @Nullable Owner previous, NodeId node, boolean hasReplica) {
         byte[] value = FORMAT.write(out -> {
             out.writeUTF(node.value());

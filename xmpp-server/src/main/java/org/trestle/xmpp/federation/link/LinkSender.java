@@ -86,7 +86,10 @@ final class LinkSender {
         }
     }
 
-    /** Such presence is always queued, because it replaces the entry that tracks its recipient. */
+    /**
+     * Returns whether the stanza is a bare unavailable presence to a recipient that considers the sender available.
+     * Such a stanza is queued even if the queue is full, because it frees the memory that tracked the recipient.
+     */
     private boolean isEndOfPresence(QueuedStanza stanza) {
         return stanza.stanza() instanceof Presence presence
                 && presence.type() == Presence.Type.UNAVAILABLE
@@ -102,7 +105,10 @@ final class LinkSender {
                 .forEach(to -> append(services.numbered(Presence.of(Presence.Type.UNAVAILABLE, session, to))));
     }
 
-    /** Finds the sessions that ended while another node owned the link, or before their presence arrived here. */
+    /**
+     * Sends unavailable presence for tracked local sessions that no longer exist. Their end is missed if another node
+     * owned the link at the time, or if their presence reached this node only afterwards.
+     */
     void checkSessions() {
         for (FullJid sender : queue.presences().senders()) {
             if (services.cluster.directory().binding(sender.bareJid().toString(), sender.resource()) == null) {
@@ -120,7 +126,8 @@ final class LinkSender {
                 || !services.federation.connections().allows(pair.remote())) {
             return;
         }
-        // The peer resumes its own streams without regard to this queue, so a resumable one is only the last resort.
+        // Reuse a bidirectional stream that the peer has opened. If that stream is resumable, use it only after our own
+        // connection has failed, because the peer resumes it without regard to this link's queue.
         ServerSession reverse = reverseStream.get();
         if (reverse != null && (reverse.resumptionId() == null || failure != null)) {
             session = reverse;
@@ -240,7 +247,8 @@ final class LinkSender {
         int inDoubt = writer == null ? 0 : writer.unacknowledged();
         detach();
         if (rejected && inDoubt > 0) {
-            // Sending the same stanzas again would end the next stream too.
+            // The peer ended the stream with an error. Bounce the unacknowledged stanzas, because resending them would
+            // end the next stream too.
             bounceOldest(
                     inDoubt,
                     StanzaError.of(
@@ -312,7 +320,10 @@ final class LinkSender {
         }
     }
 
-    /** Retries at once, because the settings have changed. Bounces everything if they no longer allow the domain. */
+    /**
+     * Retries the connection at once after a change of the federation settings. If the settings no longer allow the
+     * remote domain, closes the stream and bounces all queued stanzas.
+     */
     void policyChanged() {
         cancelRetry();
         retryDelay = FIRST_RETRY_DELAY;
@@ -337,7 +348,10 @@ final class LinkSender {
         replicator.resynchronize();
     }
 
-    /** Applies the timeouts. Called about once a second while the node is serving. */
+    /**
+     * Aborts a stalled stream, bounces expired stanzas and reconnects. Called about once a second while the node is
+     * serving.
+     */
     void tick(long now) {
         replicator.tick();
         long timeout = services.queueTimeoutNanos();
@@ -362,7 +376,10 @@ final class LinkSender {
         }
     }
 
-    /** Passes the link to the standby after the peer has acknowledged what it was sent. Returns false if there is no replica. */
+    /**
+     * Stops sending, waits briefly for the peer's acknowledgements, and then asks the standby node to take the link
+     * over. Returns false if no standby has a replica of the queue.
+     */
     boolean handOver() {
         if (!replicator.hasReplica()) {
             handingOver = false;
@@ -393,7 +410,10 @@ final class LinkSender {
         }
     }
 
-    /** Continues to send, because the link no longer has to move. */
+    /**
+     * Lets this node send again after a handover that the standby has not completed. Called while the node is not
+     * draining.
+     */
     void cancelHandover() {
         if (handedOver) {
             handingOver = false;

@@ -32,7 +32,7 @@ final class LinkServices {
     final Budget budget;
     final TaskMonitor claims;
 
-    /** The links of this node whose peers are considered gone. Thread-safe. */
+    /** The links owned by this node that have failed to connect for longer than the queue timeout. Thread-safe. */
     final Set<DomainPair> unreachable = ConcurrentHashMap.newKeySet();
 
     private final String sequenceId = "node-" + StreamXml.newId().substring(0, 12);
@@ -48,7 +48,7 @@ final class LinkServices {
         this.claims = claims;
     }
 
-    /** Gives a stanza the next number of this node's own sequence. */
+    /** Wraps a stanza with this node's next sequence number, by which the link's owner detects duplicates. */
     QueuedStanza numbered(Stanza stanza) {
         return new QueuedStanza(stanza, sequenceId, ++sequenceNumber, 0, federation.nanos());
     }
@@ -62,8 +62,8 @@ final class LinkServices {
     }
 
     /**
-     * Returns whether a buffer with {@code queued} bytes has room for the stanza. A short queue may use the part of the
-     * budget that long ones may not, so that slow peers do not affect the others.
+     * Returns whether a queue that holds {@code queued} bytes has room for the stanza. Part of the node's memory budget
+     * is reserved for short queues, so that the long queues of slow peers cannot block delivery to other peers.
      */
     boolean admits(QueuedStanza stanza, long queued) {
         long limit = maxQueueBytes();
@@ -92,7 +92,10 @@ final class LinkServices {
         }
     }
 
-    /** Routes an error. That to a subscription request goes to each session, because presence errors to an account are dropped. */
+    /**
+     * Routes an error stanza to a local sender. A presence error for a bare JID, such as the reply to a subscription
+     * request, is sent to each of the account's sessions, because the router would drop it otherwise.
+     */
     private void route(Stanza error) {
         StanzaRouter router = federation.endpoints().router();
         if (error instanceof Presence && error.to() instanceof BareJid account) {

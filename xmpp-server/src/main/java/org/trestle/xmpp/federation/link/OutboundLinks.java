@@ -50,12 +50,18 @@ public final class OutboundLinks implements RemoteDomains {
     private static final Logger LOG = LoggerFactory.getLogger(OutboundLinks.class);
     private static final int HEAP_PERCENT = 5;
 
-    /** One account may cause this many links that have not connected yet, so that it cannot use up the limit of links. */
+    /**
+     * The maximum number of not yet connected links that one account's stanzas may create. It keeps one account from
+     * using up the cluster's limit on links.
+     */
     private static final int MAX_PENDING_LINKS_PER_ACCOUNT = 100;
 
     private static final int SESSION_CHECK_TICKS = 10;
 
-    /** The room that the tags and addresses of a stanza may need beyond its payload, its ID and its language. */
+    /**
+     * An upper bound on the size of a stanza's tags and addresses, that is, of everything except its payload, ID and
+     * language.
+     */
     private static final int MAX_ADDRESS_BYTES = 8 * 1024;
 
     private static final StanzaError TOO_LARGE = StanzaError.of(
@@ -92,7 +98,7 @@ public final class OutboundLinks implements RemoteDomains {
         return federation.policy().limit(FederationLimit.LINKS);
     }
 
-    /** Starts to follow the cluster. May be called on any thread. */
+    /** Subscribes to changes of the standby node, the link owners and the sessions. May be called on any thread. */
     public void start() {
         Cluster cluster = services.cluster;
         subscriptions.add(cluster.standbys()
@@ -144,7 +150,10 @@ public final class OutboundLinks implements RemoteDomains {
         return link;
     }
 
-    /** Returns the link of a pair, or null if it does not exist and the limits admit no further one. */
+    /**
+     * Returns the link for a pair of domains, and creates it if necessary. Returns null if a new link would exceed a
+     * limit.
+     */
     private @Nullable DomainLink admit(DomainPair pair, @Nullable Jid sender) {
         DomainLink link = links.get(pair);
         if (link != null) {
@@ -194,8 +203,9 @@ public final class OutboundLinks implements RemoteDomains {
         if (!services.budget.tryAcquire(bytes, Priority.RESERVED)) {
             return LinkServices.QUEUE_FULL;
         }
-        // A client resends its stanzas after a failover with the same numbers. Stanzas that a feature derives from them
-        // would share one number, so they are numbered here.
+        // A client's own stanza keeps the client's sequence number, so that it is recognized as a duplicate if the
+        // client resends it after a failover. All other stanzas get a number from this node, because several stanzas
+        // that a feature derives from one client stanza would otherwise share a number.
         String sequenceId = origin.sequenceId();
         int number = isSendersOwn ? origin.sequenceNumber() : 0;
         federation.execute(() -> {
@@ -227,7 +237,8 @@ public final class OutboundLinks implements RemoteDomains {
     public void sendFromLog(Stanza stanza, long logIndex) {
         DomainPair pair = DomainPair.ofOutbound(stanza);
         if (isAllowed(pair) && !isTooLarge(stanza)) {
-            // The limit of links does not apply, because the limit of remote occupants bounds these.
+            // Skip the limit on the number of links. These stanzas go to remote room occupants, whose number is already
+            // limited.
             execute(() -> link(pair).derivedFromLog(stanza, logIndex));
         }
     }
@@ -257,7 +268,7 @@ public final class OutboundLinks implements RemoteDomains {
             DomainPair pair = DomainPair.ofOutbound(stanza.stanza());
             if (kind == LinkFrame.APPEND) {
                 execute(() -> link(pair).replicateAppend(from, stanza));
-            } else if (!senderLost) { // The clients of a lost node resend their stanzas.
+            } else if (!senderLost) { // Stanzas forwarded by a lost node are dropped, because its clients will resend them.
                 execute(() -> link(pair).forwarded(stanza));
             }
         } else if (kind != null) {
@@ -276,7 +287,7 @@ public final class OutboundLinks implements RemoteDomains {
     @Override
     public void returned(ByteBuf frame) {
         if (LinkFrame.read(frame) != LinkFrame.FORWARD) {
-            return; // A new standby gets the whole queue.
+            return; // Undelivered replication frames are dropped; a new standby gets the whole queue.
         }
         QueuedStanza stanza = QueuedStanza.read(frame, federation.nanos());
         Runnable task = () -> link(DomainPair.ofOutbound(stanza.stanza())).returned(stanza);
@@ -299,7 +310,10 @@ public final class OutboundLinks implements RemoteDomains {
         forEachSender(LinkSender::policyChanged);
     }
 
-    /** Connects again and repairs the replicas, because the node has regained its quorum. */
+    /**
+     * Resends the link queues to the standby node and reconnects the links. Called when this node has regained its
+     * quorum.
+     */
     public void servingAgain() {
         services.standby.change(services.standby.node(), () -> forEachSender(LinkSender::standbyChanged));
         forEachSender(LinkSender::connect);
@@ -347,7 +361,7 @@ public final class OutboundLinks implements RemoteDomains {
         return all;
     }
 
-    /** Releases the links that this node still owns, and stops following the cluster. */
+    /** Releases the links that this node still owns, and unsubscribes from cluster events. */
     public void close() {
         int undelivered = status().stream().mapToInt(LinkStatus::queuedStanzas).sum();
         if (undelivered > 0) {

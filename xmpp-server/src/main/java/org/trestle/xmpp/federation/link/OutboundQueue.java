@@ -22,7 +22,10 @@ final class OutboundQueue {
     private int lastLogNumber;
     private @Nullable String resumptionId;
 
-    /** The peer's handled count for the stanzas that precede the queue. */
+    /**
+     * The number of stanzas of the current stream that have already left the queue. It is compared with the peer's
+     * XEP-0198 handled count when the stream is resumed.
+     */
     private int handled;
 
     OutboundQueue(Budget budget) {
@@ -30,13 +33,16 @@ final class OutboundQueue {
         this.presences = new SentPresences(budget);
     }
 
-    /** Returns whether a stanza from the log follows those that were recorded. */
+    /** Returns whether a stanza that was derived from the Raft log is newer than all such stanzas recorded so far. */
     boolean isAheadInLog(QueuedStanza stanza) {
         return stanza.logIndex() > lastLogIndex
                 || (stanza.logIndex() == lastLogIndex && stanza.number() > lastLogNumber);
     }
 
-    /** Records a stanza's origin, and returns false if the stanza is a duplicate. */
+    /**
+     * Records a stanza's sequence number or log position. Returns false if it has been seen before, so the stanza is a
+     * duplicate.
+     */
     boolean record(QueuedStanza stanza) {
         if (!stanza.isFromLog()) {
             return filter.isNew(stanza.sequenceId(), stanza.number());
@@ -64,7 +70,10 @@ final class OutboundQueue {
         handled += count;
     }
 
-    /** Records that a new stream starts with the oldest stanza. {@code id} is null if it cannot be resumed. */
+    /**
+     * Records that a new stream has started, and resets the handled count. {@code id} is the stream's resumption ID, or
+     * null if the stream cannot be resumed.
+     */
     void startStream(@Nullable String id) {
         resumptionId = id;
         handled = 0;
@@ -93,7 +102,10 @@ final class OutboundQueue {
         return stanzas.drain();
     }
 
-    /** Writes everything except the stanzas and the presences, which may be too large for one frame. */
+    /**
+     * Serializes the resumption state and the duplicate filter. The queued stanzas and the tracked presence are sent
+     * separately, because they may be too large for one frame.
+     */
     void writeState(ByteBuf out) {
         StanzaCodec.text(out, Objects.requireNonNullElse(resumptionId, ""));
         out.writeInt(handled).writeLong(lastLogIndex).writeInt(lastLogNumber);

@@ -71,7 +71,7 @@ final class QueueReplicator {
         if (!hasReplica()) {
             frame.release();
         } else if (!services.standby.send(frame)) {
-            replica = null; // The replica is incomplete until the next tick sends it again.
+            replica = null; // The replica has missed a frame; the next tick resends the whole queue.
         }
     }
 
@@ -105,7 +105,10 @@ final class QueueReplicator {
         send(LinkFrame.HAND_OVER.about(key));
     }
 
-    /** Repairs the replica or keeps it from expiring. Called about once a second. */
+    /**
+     * Resends the whole queue if the standby has no complete replica, and otherwise sends an occasional heartbeat so
+     * that the replica does not expire. Called about once a second.
+     */
     void tick() {
         if (!hasReplica()) {
             resynchronize();

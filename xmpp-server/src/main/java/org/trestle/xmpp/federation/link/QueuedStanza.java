@@ -7,10 +7,11 @@ import org.trestle.xmpp.stanza.StanzaCodec;
 /**
  * An outbound stanza, with the values by which the owner of its link recognizes a duplicate after a failover.
  *
- * @param sequenceId the sender's sequence, or the sequence of the node that first routed the stanza
- * @param number the position in that sequence; for a stanza from the log, its position among the link's stanzas of that entry
- * @param logIndex the log entry from which every node derives the stanza, or 0
- * @param queuedNanos when this node got the stanza
+ * @param sequenceId identifies who numbered the stanza: the sending session, or the node that first routed it
+ * @param number the stanza's sequence number; for a stanza derived from a Raft log entry, its position among the
+ *     stanzas that the entry produces for this link
+ * @param logIndex the index of the Raft log entry from which every node derives the stanza, or 0
+ * @param queuedNanos when this node received the stanza
  */
 record QueuedStanza(Stanza stanza, String sequenceId, int number, long logIndex, long queuedNanos) {
     private static final int OVERHEAD_BYTES = 64;
@@ -30,7 +31,7 @@ record QueuedStanza(Stanza stanza, String sequenceId, int number, long logIndex,
         StanzaCodec.write(out, stanza);
     }
 
-    /** Reads to the end of {@code in}. */
+    /** Decodes a queued stanza from all remaining bytes of {@code in}. */
     static QueuedStanza read(ByteBuf in, long nowNanos) {
         String sequenceId = StanzaCodec.text(in);
         int number = in.readInt();

@@ -50,7 +50,10 @@ final class SentPresences {
         }
     }
 
-    /** Tracks a recipient, unless half of the budget is in use; the rest is reserved for stanzas. */
+    /**
+     * Records that {@code to} considers {@code from} available. Does nothing if half of the memory budget for
+     * federation queues is in use, because the other half is reserved for stanzas.
+     */
     void add(FullJid from, Jid to) {
         if (!budget.admits(bytes(to), Priority.UNAUTHENTICATED)) {
             budget.recordRefusal();

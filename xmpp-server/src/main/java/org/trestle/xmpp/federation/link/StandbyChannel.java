@@ -12,7 +12,7 @@ import org.trestle.cluster.api.NodeId;
 public final class StandbyChannel {
     private final NodeBus bus;
 
-    /** The tasks that wait for the current standby, oldest first. */
+    /** The callbacks that wait for the current standby to acknowledge a frame, oldest first. */
     private final Set<Runnable> waiting = new LinkedHashSet<>();
 
     private @Nullable NodeId standby;
@@ -26,7 +26,10 @@ public final class StandbyChannel {
         return standby;
     }
 
-    /** Switches to another standby. {@code resynchronize} runs before the tasks that waited for the previous one. */
+    /**
+     * Switches to another standby node. Runs {@code resynchronize} first, and then the callbacks that were still
+     * waiting for an acknowledgement from the previous standby.
+     */
     void change(@Nullable NodeId next, Runnable resynchronize) {
         List<Runnable> released = List.copyOf(waiting);
         standby = next;
@@ -43,7 +46,10 @@ public final class StandbyChannel {
         return bus.sendOrQueue(standby, frame) != NodeBus.SendResult.UNREACHABLE;
     }
 
-    /** Sends a frame, and runs {@code task} when the standby has it and all earlier frames, or cannot get them. */
+    /**
+     * Sends a frame, and runs {@code task} when the standby has received it and all earlier frames. The task also runs
+     * if there is no standby, or if the standby is unreachable or is replaced.
+     */
     void send(ByteBuf frame, Runnable task) {
         if (standby == null) {
             frame.release();

@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.trestle.cluster.budget.Budget;
 
-/** A first-in, first-out list of stanzas that is charged to the node's budget. Not thread-safe. */
+/**
+ * A first-in, first-out list of stanzas whose size counts against the node's memory budget for federation. Not
+ * thread-safe.
+ */
 final class StanzaBuffer {
     private final Deque<QueuedStanza> stanzas = new ArrayDeque<>(0);
     private final Budget budget;

@@ -10,7 +10,10 @@ import org.trestle.xmpp.federation.session.ServerSession;
  * stanza is removed when it is written. Confined to the event loop.
  */
 final class StreamWriter {
-    /** Acknowledgements are requested at most this often. A longer interval would leave more stanzas in doubt after a crash. */
+    /**
+     * The minimum interval between acknowledgement requests. It is short, because after a crash it is unknown whether
+     * the peer has received the unacknowledged stanzas.
+     */
     private static final long REQUEST_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final LinkServices services;
@@ -55,9 +58,10 @@ final class StreamWriter {
     /** Writes as much as the peer accepts. */
     void write() {
         if (stopped || !services.cluster.hasValidLease()) {
-            return; // Without a lease, the standby may already be sending these stanzas.
+            return; // This node's lease has expired, so the standby may already be sending these stanzas.
         }
-        // A resuming peer reports only a count, so the replica must contain every stanza that the peer has.
+        // On a resumable stream, write a stanza only after the standby has it. On resumption the peer reports only a
+        // count of stanzas, which the standby can interpret only if its replica contains all of them.
         boolean withhold = replicator.hasReplica() && session.stream().initiated() && session.resumptionId() != null;
         int written = 0;
         while (!unsent.isEmpty() && (!withhold || written < replicated) && session.isWritable()) {

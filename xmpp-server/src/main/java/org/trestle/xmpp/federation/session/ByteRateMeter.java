@@ -2,7 +2,10 @@ package org.trestle.xmpp.federation.session;
 
 import java.time.Duration;
 
-/** Limits a rate in bytes. The capacity is one period's worth, and the rate may change between calls. Not thread-safe. */
+/**
+ * A token bucket that limits bytes per period. The bucket holds one period's allowance, and the rate may change between
+ * calls. Not thread-safe.
+ */
 final class ByteRateMeter {
     private final long periodNanos;
     private double used;
@@ -13,7 +16,10 @@ final class ByteRateMeter {
         this.updatedNanos = nowNanos;
     }
 
-    /** Returns how long it takes until {@code bytes} more fit within the rate, or 0 if they fit now. */
+    /**
+     * Returns how long the caller must wait before another {@code bytes} bytes fit within the rate limit, or 0 if they
+     * fit now.
+     */
     long delayNanos(int bytes, long bytesPerPeriod, long nowNanos) {
         used = Math.max(0, used - (double) (nowNanos - updatedNanos) * bytesPerPeriod / periodNanos);
         updatedNanos = nowNanos;

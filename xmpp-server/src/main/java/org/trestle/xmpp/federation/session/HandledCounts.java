@@ -24,7 +24,10 @@ public final class HandledCounts {
     private static final String SUBJECT = "federation-count";
     private static final int MAX_STREAMS = 20_000;
 
-    /** A node that has just failed does not answer, and its standby has the count. */
+    /**
+     * How long to wait for another node to report its count. A node that has just failed never answers, but its standby
+     * reports the count instead.
+     */
     private static final int QUERY_TIMEOUT_MILLIS = 500;
 
     /** Sends a count to the standby. */
@@ -50,7 +53,7 @@ public final class HandledCounts {
         this.replication = replication;
     }
 
-    /** Starts to answer the queries of other nodes. */
+    /** Registers the RPC handler through which other nodes ask this node for a stream's handled count. */
     public void serve() {
         cluster.rpc()
                 .register(

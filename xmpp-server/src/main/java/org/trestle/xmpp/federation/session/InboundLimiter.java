@@ -8,8 +8,9 @@ import org.trestle.xmpp.federation.policy.FederationLimit;
 import org.trestle.xmpp.federation.policy.FederationPolicy;
 
 /**
- * Limits how fast remote domains may send, and how much of it may be stored, per domain and in total. The subdomains of a
- * domain with a rule share its limits. Confined to the event loop of federation.
+ * Limits the inbound traffic of remote domains, per domain and in total: the rate at which they send, and the daily
+ * volume of stanzas that this server may have to store. If a federation rule exists for a domain, its subdomains share
+ * that domain's limits. Confined to the federation event loop.
  */
 public final class InboundLimiter {
     /** The number of domains whose usage is remembered. The total limits still apply to a forgotten one. */
@@ -63,7 +64,10 @@ public final class InboundLimiter {
         return delay;
     }
 
-    /** Charges bytes that may be stored, or returns false if they exceed a quota. */
+    /**
+     * Counts a stanza that this server may have to store against the daily quotas. Returns false, and counts nothing,
+     * if it would exceed a quota.
+     */
     boolean admitsStored(String domain, int bytes, long now) {
         ByteRateMeter own = usage(domain, now).stored();
         FederationPolicy current = policy.get();

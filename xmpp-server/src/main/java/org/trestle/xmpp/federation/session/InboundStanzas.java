@@ -33,8 +33,8 @@ import org.trestle.xmpp.xml.Token;
  */
 final class InboundStanzas {
     /**
-     * The requests that a remote user may address to the server itself. All others, such as those for TURN credentials,
-     * calls and commands, are for local users, including any that a future feature adds.
+     * The namespaces of the IQ requests that a remote user may address to the server itself. This is an allow list, so
+     * all other requests (TURN credentials, calls, commands and any future feature) are available only to local users.
      */
     private static final Set<String> PUBLIC_REQUESTS = Set.of(
             "http://jabber.org/protocol/disco#info",
@@ -48,12 +48,17 @@ final class InboundStanzas {
             StanzaError.Condition.RESOURCE_CONSTRAINT,
             "your server has used up its daily quota on this server; try again later");
 
-    /** The cost of a stanza beyond its payload, in the rate limit and the quota. */
+    /**
+     * The number of bytes added to each stanza's payload size when it is counted against the rate limit and the quota.
+     */
     private static final int STANZA_OVERHEAD_BYTES = 200;
 
     private static final int MAX_CACHED_SENDERS = 64;
 
-    /** A shorter excess over the rate limit is carried forward, because pausing a connection is not free. */
+    /**
+     * The shortest pause that the rate limit imposes. Pausing a connection has a cost, so shorter delays accumulate
+     * until they reach this length.
+     */
     private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
     private final FederationServices services;
@@ -62,7 +67,10 @@ final class InboundStanzas {
     private final StanzaReader reader = StanzaReader.ofServer();
     private final PendingCommits pendingCommits = new PendingCommits();
 
-    /** The authenticated remote domains, each with the name under which its usage is counted. */
+    /**
+     * Maps each authenticated remote domain to the domain whose rate limit and quota it uses: itself or a parent
+     * domain.
+     */
     private final Map<String, String> domains = new HashMap<>(2);
 
     private final Map<Jid, RemoteSender> serviceSenders = new LinkedHashMap<>(4, 0.75f, true) {
@@ -76,7 +84,10 @@ final class InboundStanzas {
     private int received;
     private long total;
 
-    /** Whether the stanzas that arrive may have been handled before the stream was resumed. */
+    /**
+     * Whether the peer is still resending stanzas after a stream resumption, so that arriving stanzas may be
+     * duplicates.
+     */
     private boolean resending;
 
     InboundStanzas(FederationServices services, ServerConnection connection, DomainPair pair) {
@@ -102,7 +113,10 @@ final class InboundStanzas {
         resending = resumed;
     }
 
-    /** Records that the peer has requested an acknowledgement, which it does after it has resent its stanzas. */
+    /**
+     * Records that the peer has requested an acknowledgement. After a resumption, this shows that the peer has finished
+     * resending its stanzas.
+     */
     void acknowledgementRequested() {
         resending = false;
     }
@@ -111,7 +125,10 @@ final class InboundStanzas {
         return received;
     }
 
-    /** Returns the number of stanzas up to the first one whose change is not committed yet. */
+    /**
+     * Returns the handled count that may be acknowledged. It stops before the first stanza whose effect is not
+     * committed yet.
+     */
     int settled() {
         return pendingCommits.settled(received);
     }
@@ -149,7 +166,10 @@ final class InboundStanzas {
         }));
     }
 
-    /** Runs the periodic checks of the sender that all stanzas for accounts share. */
+    /**
+     * Runs the periodic checks of the {@link RemoteSender} through which this stream routes all stanzas for local
+     * accounts.
+     */
     void tick() {
         streamSender.tick();
     }
@@ -241,7 +261,10 @@ final class InboundStanzas {
         }
     }
 
-    /** Returns the source of a stanza. Services tell users apart by their source, so they get one per address. */
+    /**
+     * Returns the source object with which a stanza is routed. All stanzas for accounts share one source. Stanzas for
+     * services, such as rooms, get one source per sender address, because services tell users apart by their source.
+     */
     private RemoteSender sender(Jid from, boolean toAccounts) {
         if (toAccounts) {
             if (streamSender.isClosed()) {

@@ -26,7 +26,10 @@ final class RemoteSender extends Endpoint {
     private final SenderOrder order =
             new SenderOrder(new OrderedSender(this, stanza -> context().router().route(stanza, this)));
 
-    /** @param numbered false for services, which keep sequence numbers per sender while a stream has them per connection */
+    /**
+     * @param numbered whether stanzas carry the stream's sequence numbers. It is false for stanzas to services, because
+     *     services track sequence numbers per sender, whereas a stream numbers the stanzas of all its senders together.
+     */
     RemoteSender(Jid address, boolean numbered, InboundStanzas stanzas, XmppStream stream, EndpointContext context) {
         super(sessionId(address), Priority.ANONYMOUS, stream, context);
         this.address = address;
@@ -34,7 +37,10 @@ final class RemoteSender extends Endpoint {
         this.stanzas = stanzas;
     }
 
-    /** Uses a collision-resistant hash, because a sender with another sender's ID could act as that occupant. */
+    /**
+     * Derives the session ID from the sender's address. The hash must be collision-resistant, because a sender with the
+     * same ID as another could act as that sender in rooms.
+     */
     private static String sessionId(Jid address) {
         byte[] hash = Hmac.of("HmacSHA256", new byte[1], address.toString().getBytes(StandardCharsets.UTF_8));
         return RemoteDomains.SESSION_PREFIX + Base64.getUrlEncoder().encodeToString(Arrays.copyOf(hash, 18));
@@ -106,6 +112,7 @@ final class RemoteSender extends Endpoint {
 
     @Override
     protected void onClosed() {
-        // Nothing refers to a remote sender except the cache of its stream, which replaces a closed one.
+        // No cleanup is needed. Only InboundStanzas refers to a remote sender, and it replaces a closed one on the next
+        // stanza.
     }
 }
