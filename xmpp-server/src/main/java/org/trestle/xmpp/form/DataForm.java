@@ -45,7 +45,7 @@ public record DataForm(
         return new DataForm(type, title, instructions, all);
     }
 
-    /** Creates a result with this {@code FORM_TYPE}. */
+    /** Creates a form of type {@code result} with this {@code FORM_TYPE}. */
     public static DataForm result(String formType, List<Field> fields) {
         return of(Type.RESULT, formType, null, null, fields);
     }

@@ -77,7 +77,10 @@ final class JidParser {
         return enforced(Prepared::username, part, "local part");
     }
 
-    /** Applies the OpaqueString profile (RFC 7622 3.4), extended by characters that occur in personal names. */
+    /**
+     * Applies the OpaqueString profile (RFC 7622 3.4), but also allows some further characters that occur in personal
+     * names.
+     */
     static String resource(String part) {
         requireLength(part, "resource");
         for (int i = 0; i < part.length(); i++) {
@@ -164,7 +167,8 @@ final class JidParser {
         if (part.isEmpty()) {
             throw illegal(partName, "it is empty");
         }
-        // UTF-8 needs between one and three bytes per char, so most strings need not be encoded.
+        // A char takes one to three bytes in UTF-8, so the length alone usually decides. Encode the part only if it
+        // does not.
         if (part.length() * 3 > Jid.MAX_PART_BYTES
                 && (part.length() > Jid.MAX_PART_BYTES
                         || part.getBytes(StandardCharsets.UTF_8).length > Jid.MAX_PART_BYTES)) {

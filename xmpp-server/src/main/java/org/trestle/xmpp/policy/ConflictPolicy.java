@@ -11,14 +11,14 @@ public enum ConflictPolicy {
      */
     REPLACE,
     /**
-     * The new session is refused with {@code conflict}. A detached session on the same node does not count as a
-     * conflict.
+     * The new session is refused with {@code conflict}. An old session on the same node that has lost its connection
+     * and awaits resumption does not count as a conflict.
      */
     REFUSE,
     /** The new session gets the requested resource with a random suffix. */
     RENAME;
 
-    /** Returns the policy of that name in lower case, or null. */
+    /** Returns the policy whose lower-case name is {@code name}, or null if there is none. */
     public static @Nullable ConflictPolicy of(String name) {
         for (ConflictPolicy policy : values()) {
             if (policy.settingValue().equals(name)) {

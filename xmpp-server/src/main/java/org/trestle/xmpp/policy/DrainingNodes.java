@@ -40,7 +40,7 @@ public final class DrainingNodes {
         try {
             return FORMAT.read(row.value(), in -> Instant.ofEpochSecond(in.readLong()));
         } catch (UnreadableException failure) {
-            return Instant.EPOCH; // The row's existence still shows that the node is draining.
+            return Instant.EPOCH; // The start time is unknown, but the node still counts as draining.
         }
     }
 

@@ -21,8 +21,8 @@ public record MemoryLimits(long sessions, long output, long replicas, long routi
             NodeMemory.heapPercent(3));
 
     /**
-     * The largest queue that is considered normal for a healthy peer. Part of each memory budget is reserved for
-     * high-priority use, and a queue of at most this size may use that part.
+     * The largest queue that is considered normal for a healthy peer. A queue of at most this size may also use the
+     * part of a memory budget that is otherwise reserved for high-priority peers.
      */
     public static final int SMALL_BACKLOG_BYTES = 64 * 1024;
 }

@@ -9,7 +9,10 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 
-/** Decides how far the owner of an address is trusted with node-wide budgets. Every node gives the same answer. Thread-safe. */
+/**
+ * Assigns each JID a priority, which determines how much of the node's shared memory and connection limits its owner
+ * may use. Every node gives the same answer. Thread-safe.
+ */
 public final class PeerPriorities {
     private final Accounts accounts;
     private final Predicate<String> isLocalDomain;
@@ -32,8 +35,9 @@ public final class PeerPriorities {
     }
 
     /**
-     * Returns the priority of an address. This reads replicated tables, so prefer {@code Endpoint.priority} on the message path.
-     * An address in a room has the lowest priority, because anybody may be behind it.
+     * Returns the priority of an address. This reads replicated tables, so prefer {@code Endpoint.priority} when
+     * routing stanzas. The address of a room or an occupant has the lowest priority, because the real sender may be an
+     * anonymous user.
      */
     public Priority of(Jid address) {
         if (!isLocalDomain.test(address.domain())) {
@@ -50,9 +54,9 @@ public final class PeerPriorities {
     }
 
     /**
-     * Returns the priority of a stanza whose sending endpoint is unknown, or null if the stanza counts as the server's
-     * own. A user's message is routed without its endpoint when a room forwards it, or when it is rerouted because its
-     * first recipient has gone.
+     * Derives a stanza's priority from its {@code from} address, for stanzas that are routed without their sending
+     * connection. That happens to a user's message when a room forwards it, or when it is rerouted because its first
+     * recipient has gone. Returns null if the stanza counts as sent by the server itself.
      */
     public @Nullable Priority ofUnknownSender(Stanza stanza) {
         Jid from = stanza.from();

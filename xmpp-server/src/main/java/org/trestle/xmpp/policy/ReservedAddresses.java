@@ -18,9 +18,9 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.jid.BareJid;
 
 /**
- * The addresses from which infrastructure accounts, such as the Jitsi focus, have logged in. A handshake is admitted before the
- * client's identity is known, so the address stands in for it. The table is replicated because the focus arrives at a different node
- * after a failover. Thread-safe.
+ * The IP addresses from which infrastructure accounts, such as the Jitsi focus, have logged in. A connection is
+ * admitted before its client has authenticated, so these clients can be recognized only by their IP address. The table
+ * is replicated because the focus connects to a different node after a failover. Thread-safe.
  */
 public final class ReservedAddresses implements Predicate<InetAddress>, AutoCloseable {
     /** The key is the account's bare JID. The value lists its most recent addresses, newest first, separated by spaces. */

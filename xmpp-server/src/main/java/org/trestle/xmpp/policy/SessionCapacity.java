@@ -5,9 +5,10 @@ import org.trestle.cluster.budget.NodeMemory;
 /**
  * How many client sessions a node admits.
  *
- * @param sessions sessions of this node, whether connected or waiting to be resumed
- * @param anonymousPerAddress anonymous and guest sessions of one IPv4 address or IPv6 /64 network
- * @param concurrentClaims bindings and resumptions that may wait for the replicated log before new bindings queue
+ * @param sessions the maximum number of sessions on this node, whether connected or waiting to be resumed
+ * @param anonymousPerAddress the maximum number of anonymous and guest sessions per IPv4 address or IPv6 /64 network
+ * @param concurrentClaims how many resource bindings and resumptions may await their commit at the same time; further
+ *     bindings are queued
  */
 public record SessionCapacity(int sessions, int anonymousPerAddress, int concurrentClaims) {
     /**
@@ -19,7 +20,10 @@ public record SessionCapacity(int sessions, int anonymousPerAddress, int concurr
     /** The memory outside the heap that the TLS engine of an idle connection uses. */
     private static final int DIRECT_BYTES_PER_SESSION = 10 << 10;
 
-    /** Above this heap size the budget of the replicated state has stopped growing, which leaves more for sessions. */
+    /**
+     * The memory limit of the replicated state grows with the heap only up to this heap size. Sessions therefore get a
+     * larger share of any heap beyond it.
+     */
     private static final long LARGE_HEAP_BYTES = 2L << 30;
 
     public static final SessionCapacity DEFAULT = ofThisNode(1000);

@@ -23,7 +23,10 @@ public record StreamManagementLimits(Duration resumption, int stanzas, int bytes
         }
     }
 
-    /** Returns the resumption timeout of accounts whose detached sessions would disturb others by appearing to be online. */
+    /**
+     * Returns a resumption timeout of at most one minute. It is for accounts whose sessions must not appear online for
+     * long after they have lost their connection.
+     */
     public Duration briefResumption() {
         return resumption.toMinutes() < 1 ? resumption : Duration.ofMinutes(1);
     }

@@ -49,12 +49,17 @@ public final class FailoverCoordinator implements Directory.Listener {
     private final StreamError fencedError;
     private final List<Subscription> subscriptions;
 
-    /** False while a starting node replays old log entries, whose replicas were lost with the previous process. */
+    /**
+     * Whether this node has started serving at least once. Until then it is replaying old log entries, about sessions
+     * whose replicas it lost when it restarted.
+     */
     private volatile boolean hasServed;
 
     private volatile boolean acceptsSessions = true;
 
-    /** @param fencedError ends the sessions that are not resumable when this node loses its quorum */
+    /**
+     * @param fencedError the stream error with which non-resumable sessions are closed when this node loses its quorum
+     */
     public FailoverCoordinator(
             Cluster cluster,
             Sessions sessions,
@@ -87,7 +92,7 @@ public final class FailoverCoordinator implements Directory.Listener {
 
     /**
      * Starts replication and takeovers when this node starts serving, and suspends its sessions when it stops serving.
-     * Suspended sessions continue from the state that the standby had received.
+     * A suspended session is later resumed from the state that was replicated to the standby node.
      */
     private void onServingChanged(boolean serving) {
         if (serving) {
@@ -111,7 +116,10 @@ public final class FailoverCoordinator implements Directory.Listener {
         }
     }
 
-    /** Handles a session whose node was lost or fenced, on that node and on its standby. */
+    /**
+     * Handles a session whose node was lost or fenced. If this node hosted the session, it closes the connection. If
+     * the session is now assigned to this node, it starts the takeover.
+     */
     @Override
     public void suspended(Binding before, Binding after) {
         store.suspended(before, after);
@@ -124,8 +132,8 @@ public final class FailoverCoordinator implements Directory.Listener {
             session.suspend();
             // No stream error is sent, because it would make the client forget its resumption ID.
             session.dropConnection();
-            // If this node has recovered from fencing and the session is assigned to it again, the local session is
-            // kept and takes the place of a replica.
+            // Close the local session unless it has been assigned back to this node, which happens if this node has
+            // recovered from fencing. In that case the session is resumed from this local state instead of a replica.
             if (!isAssignedHere || !(session.isResumable() || session.isRestoring())) {
                 session.onLoop(session::closeAfterMigration);
             }
@@ -136,12 +144,16 @@ public final class FailoverCoordinator implements Directory.Listener {
         if (wasHere || hasState(after.session())) {
             takeOver(after);
         } else {
-            // The session's first snapshot may be among the last frames of the lost node.
+            // There is no replica yet. First process the remaining frames from the lost node, because they may contain
+            // the session's first snapshot.
             cluster.bus().whenDrained(before.node(), () -> takeOver(after));
         }
     }
 
-    /** Handles the move of a session, on the node that hands its state over and on the node that restores it. */
+    /**
+     * Handles a session's move between nodes. The previous node prepares the session's state, and the new node fetches
+     * and restores it.
+     */
     @Override
     public void moved(Binding before, Binding after) {
         if (hasServed) {
@@ -158,8 +170,9 @@ public final class FailoverCoordinator implements Directory.Listener {
     }
 
     /**
-     * Schedules the adoption of an orphaned session, or ends it if there is no state for it. This does nothing until
-     * the node is serving, because a starting node replays old log entries about sessions that have long since moved.
+     * Takes over a session of a lost node: schedules its adoption, or ends it if this node has no replica or other
+     * state for it. Does nothing unless this node is serving, because a starting node replays old log entries about
+     * sessions that have long since moved.
      */
     private void takeOver(Binding known) {
         if (!cluster.serving() || waiting(known) == null) {
@@ -199,7 +212,10 @@ public final class FailoverCoordinator implements Directory.Listener {
         });
     }
 
-    /** Stops taking over sessions because the server is closing. The node still hands over the state that it holds. */
+    /**
+     * Stops taking over sessions because the server is closing. Other nodes can still fetch session state from this
+     * node.
+     */
     public void stopAcceptingSessions() {
         acceptsSessions = false;
     }

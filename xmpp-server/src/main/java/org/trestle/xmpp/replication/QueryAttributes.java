@@ -5,8 +5,9 @@ import java.util.Set;
 import org.trestle.xmpp.stream.WebQuery;
 
 /**
- * Carries a session's URL parameters and verified token among the encoded attributes of its {@link SessionState}. A node of an earlier
- * release passes unknown attributes on unchanged, so they survive every move at every feature level.
+ * Stores a session's URL parameters and verified token as extra attributes of its encoded {@link SessionState}. Nodes
+ * of earlier releases preserve attributes that they do not know, so the values survive a session's move through a
+ * mixed-version cluster.
  */
 final class QueryAttributes {
     private static final String ROOM = "url:room=";
@@ -15,7 +16,9 @@ final class QueryAttributes {
 
     private QueryAttributes() {}
 
-    /** Returns the entries with the query added. */
+    /**
+     * Returns the encoded session attributes {@code entries}, extended by the room, prefix and token of the URL query.
+     */
     static Set<String> add(Set<String> entries, WebQuery query) {
         if (query.room().isEmpty() && query.prefix().isEmpty() && query.token().isEmpty()) {
             return entries;
@@ -27,7 +30,10 @@ final class QueryAttributes {
         return all;
     }
 
-    /** Removes the query from the entries and returns it; its values are empty if the entries have none. */
+    /**
+     * Removes the URL query's room, prefix and token from the encoded session attributes, and returns them. Missing
+     * values are empty strings.
+     */
     static WebQuery remove(Set<String> entries) {
         return new WebQuery(remove(entries, ROOM), remove(entries, PREFIX), remove(entries, TOKEN), "");
     }

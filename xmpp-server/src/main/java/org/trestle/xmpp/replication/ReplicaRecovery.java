@@ -18,7 +18,10 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.session.ClientSession;
 
-/** Asks the nodes of sessions whose replicas were evicted to replicate them again once there is room. Thread-safe. */
+/**
+ * Recovers session replicas that this node has evicted for lack of memory. When memory is available again, it asks each
+ * session's node to send a new replica. Thread-safe.
+ */
 final class ReplicaRecovery {
     private static final String SUBJECT = "session-replicate";
     private static final String SEPARATOR = "\n";

@@ -55,7 +55,10 @@ final class ReplicaStore implements Endpoints.Replicas {
 
     private final HandoverCache handovers;
 
-    /** The payload of the previous room stanza, which the replicas of a room's occupants share. Confined to the thread that applies the log. */
+    /**
+     * The payload of the last room stanza that was added to a replica. The replicas of a room's occupants share one
+     * payload object, so its memory is counted only once. Confined to the thread that applies the log.
+     */
     private @Nullable Payload lastFromLog;
 
     private volatile boolean closed;
@@ -109,7 +112,10 @@ final class ReplicaStore implements Endpoints.Replicas {
         }
     }
 
-    /** Adds a stanza from the log to the replica of a session. Called on the thread that applies the log. */
+    /**
+     * Adds a stanza that was derived from a Raft log entry, such as a room message, to a session's replica. Called on
+     * the thread that applies the log.
+     */
     @Override
     @SuppressWarnings("ReferenceEquality") // Two payloads share their memory only if they are the same object.
     public void appendFromLog(String session, Stanza stanza, long logIndex, int indexInEntry, boolean copy) {
@@ -169,8 +175,9 @@ final class ReplicaStore implements Endpoints.Replicas {
     }
 
     /**
-     * Returns the ID by which a session's previous and new node refer to the move in the log entry that is being
-     * applied. At the feature levels of earlier releases, a move is identified by the session ID alone.
+     * Returns the ID of the session move in the log entry that is being applied. The new node uses it to fetch the
+     * session's state from the previous node. While the cluster runs at the feature level of an earlier release, the ID
+     * is just the session ID.
      */
     String moveId(String session) {
         return cluster.level() >= Cluster.LEVEL_DURABLE_STANDBY
@@ -179,15 +186,16 @@ final class ReplicaStore implements Endpoints.Replicas {
     }
 
     /**
-     * Returns the encoded state of a session that is moving away from this node. If the move ID is only the session ID,
-     * and so may be reused by a later move, the state can be fetched only once.
+     * Returns the encoded state of a session that is moving away from this node. A move ID that is just the session ID
+     * can be fetched only once, because a later move of that session has the same ID.
      */
     CompletionStage<byte[]> handoverState(String moveId) {
         return handovers.fetch(moveId, moveId.contains(MOVE_ID_SEPARATOR));
     }
 
     /**
-     * Returns the future for the state of a move. The request may arrive before or after this node applies the move.
+     * Returns the future that is completed with the state of a moving session. The new node may ask for the state
+     * before or after this node has applied the move.
      */
     private CompletableFuture<byte[]> handoverFuture(String moveId) {
         return handovers.state(moveId);
@@ -206,7 +214,10 @@ final class ReplicaStore implements Endpoints.Replicas {
         return new IllegalStateException("this node has neither the session nor a replica of it");
     }
 
-    /** Records the session's previous node, because its first snapshot may still be in flight. */
+    /**
+     * Records which node hosted a session that now awaits takeover by this node. Replication frames from that node,
+     * including the session's first snapshot, may still be in flight.
+     */
     void suspended(Binding before, Binding after) {
         if (after.node().equals(cluster.self())) {
             sources.put(after.session(), before.node());
@@ -222,8 +233,8 @@ final class ReplicaStore implements Endpoints.Replicas {
         String moveId = moveId(session);
         NodeId source = sources.get(session);
         int committed = endpoints.lastCommitted(session);
-        // If this node was fenced, has recovered, and still holds the session that awaits takeover, the state comes
-        // from the local session, as it does for a connected session.
+        // Take the state from the local session if the session was running on this node. That includes a session that
+        // awaits takeover because this node was fenced, if this node has recovered and still has it.
         if (endpoints.get(session) instanceof ClientSession local
                 && (!before.waiting() || cluster.self().equals(source))) {
             endpoints.inLogOrder(local, () -> local.lifecycle().whenRestored(() -> handOver(moveId, local, committed)));
@@ -231,7 +242,7 @@ final class ReplicaStore implements Endpoints.Replicas {
             SessionReplica replica = replicas.get(session);
             if (replica != null) {
                 synchronized (replica) {
-                    replica.stopFollowingLog(); // The session's new node reads the log itself.
+                    replica.stopFollowingLog(); // The new node now derives room stanzas from the log itself.
                 }
             }
             cluster.bus().whenDrained(source, () -> {
@@ -268,7 +279,7 @@ final class ReplicaStore implements Endpoints.Replicas {
         }
     }
 
-    /** Starts the periodic removal of replicas whose sessions ended unnoticed. */
+    /** Starts the periodic removal of replicas whose sessions are no longer in the session directory. */
     void scheduleCleanup() {
         timers.after(CLEANUP_INTERVAL, () -> {
             if (!closed) {

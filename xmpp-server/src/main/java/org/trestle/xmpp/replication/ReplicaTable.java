@@ -16,11 +16,15 @@ import org.trestle.xmpp.policy.MemoryLimits;
 import org.trestle.xmpp.policy.PeerPriorities;
 
 /**
- * The replicas that this node holds for the sessions of other nodes, within one budget for all of those nodes. When the budget is
- * exhausted, the largest replicas of the least trusted sessions are evicted. Thread-safe. A replica is guarded by its own monitor.
+ * The replicas that this node holds for the sessions of other nodes. All replicas share one memory budget. When it is
+ * exhausted, large replicas of low-priority sessions are evicted first. Thread-safe; each replica is guarded by its own
+ * monitor.
  */
 final class ReplicaTable {
-    /** Eviction frees more than is needed, so that its cost is spread over many updates. */
+    /**
+     * Eviction continues until usage has fallen to this percentage of the budget, so that it does not run on every
+     * update.
+     */
     private static final int EVICTION_TARGET_PERCENT = 75;
 
     private static final class Entry {
@@ -118,7 +122,10 @@ final class ReplicaTable {
         }
     }
 
-    /** Charges the current size of a replica. The caller must not hold the monitor of any replica. */
+    /**
+     * Updates the memory budget with the current size of a session's replica, and evicts replicas if the budget is
+     * exceeded. The caller must not hold the monitor of any replica.
+     */
     void changed(String session) {
         Entry entry = entries.get(session);
         if (entry == null) {

@@ -32,17 +32,20 @@ final class ReplicaWriter implements StreamReplication {
     private enum Mode {
         /** The session is not resumable, has ended, or is suspended. */
         OFF,
-        /** The session is moving here. Its output is buffered, and duplicates are filtered when the replica has arrived. */
+        /**
+         * The session is moving to this node, and its state has not arrived yet. Stanzas for it are buffered, and
+         * checked for duplicates once the state is there.
+         */
         AWAITING_REPLICA,
         /** Changes are replicated whenever this node has a standby. */
         ACTIVE,
-        /** Replication is interrupted for lack of memory, and starts again when the session's queue is small. */
+        /** Replication is interrupted for lack of memory. It restarts when few stanzas are queued for the session. */
         PAUSED
     }
 
     /**
-     * A stanza that its sender cannot resend, so that this node holds the only copy until the standby has acknowledged
-     * it.
+     * A stanza from a non-resumable local sender, which will not resend it after a failure. Until the standby node
+     * acknowledges the stanza, this node has the only copy.
      */
     private record SoleCopy(Stanza stanza, String sequenceId, int sequenceNumber) {}
 
@@ -55,7 +58,7 @@ final class ReplicaWriter implements StreamReplication {
     private @Nullable List<EarlyStanza> buffered;
     private @Nullable UnreplicatedStanzas withheld;
 
-    // The position of the last stanza that the replicated log has produced for the session.
+    // The Raft log position of the last stanza that was derived from the log and delivered to this session.
     private long lastLogIndex;
     private int lastIndexInEntry;
 
@@ -73,7 +76,7 @@ final class ReplicaWriter implements StreamReplication {
         return (ReplicaWriter) session.management().replication();
     }
 
-    // Starting and stopping.
+    // The following methods start and stop the replication of the session.
 
     @Override
     public void start() {
@@ -107,7 +110,10 @@ final class ReplicaWriter implements StreamReplication {
         session.memory().replicated(false);
     }
 
-    /** Removes the replica from the standby until the session's queue is small. */
+    /**
+     * Deletes the session's replica on the standby node. Replication restarts when few stanzas are queued for the
+     * session.
+     */
     void pause() {
         if (mode == Mode.ACTIVE) {
             stop();
@@ -145,7 +151,7 @@ final class ReplicaWriter implements StreamReplication {
         return mode == Mode.ACTIVE && replicator.hasStandby();
     }
 
-    // Duplicate detection.
+    // The following methods detect stanzas that a sender resends after a failover.
 
     @Override
     public boolean isNew(String sequenceId, int sequenceNumber) {
@@ -169,7 +175,7 @@ final class ReplicaWriter implements StreamReplication {
         return duplicateFilter == null ? 0 : duplicateFilter.footprint();
     }
 
-    // Replication records.
+    // The following methods write replication records for the standby.
 
     @Override
     public void replicate(UnacknowledgedQueue.SentStanza sent, @Nullable StanzaSource source, StanzaOrigin origin) {
@@ -215,7 +221,10 @@ final class ReplicaWriter implements StreamReplication {
         }
     }
 
-    /** Writes the scheduled records. It is called at the end of the event loop iteration. */
+    /**
+     * Writes replication records for the session's changed state and acknowledgement counts. Called at the end of the
+     * event loop iteration.
+     */
     void writeScheduledRecords() {
         isDirty = false;
         if (mode == Mode.PAUSED || session.isClosed()) {
@@ -261,7 +270,7 @@ final class ReplicaWriter implements StreamReplication {
         }
     }
 
-    // Migration between nodes.
+    // The following methods support the migration of the session between nodes.
 
     @Override
     public void bufferUntilRestored(UnacknowledgedQueue.SentStanza sent, StanzaOrigin origin) {

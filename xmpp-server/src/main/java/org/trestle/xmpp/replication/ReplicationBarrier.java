@@ -8,15 +8,18 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
- * Waits until other nodes have acknowledged everything that this node has sent. Concurrent callers share one round.
- * Thread-safe.
+ * Waits until other nodes have acknowledged everything that this node has sent to them. Concurrent callers share one
+ * round trip. Thread-safe.
  */
 final class ReplicationBarrier {
     private final Consumer<Runnable> round;
     private final Queue<Runnable> waiting = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean running = new AtomicBoolean();
 
-    /** @param round starts a round, and runs its argument when everything sent before it has been acknowledged */
+    /**
+     * @param round asks the other nodes for an acknowledgement, and runs its argument when they have acknowledged
+     *     everything that was sent before
+     */
     ReplicationBarrier(Consumer<Runnable> round) {
         this.round = round;
     }

@@ -167,8 +167,8 @@ final class ReplicationBatcher {
     }
 
     /**
-     * Discards the current batch and releases all waiting tasks, because the standby is gone or is about to get full
-     * snapshots.
+     * Discards the current batch and runs all tasks that wait for an acknowledgement. Called when the standby node is
+     * gone or is about to receive full snapshots.
      */
     void reset() {
         ByteBuf old = batch;

@@ -56,7 +56,7 @@ public final class SessionHandover {
 
     private static final int MAX_IN_FLIGHT = 256;
 
-    /** How long a peer that refused or failed is not asked again. */
+    /** How long to wait before asking a peer again after it has refused or failed to adopt a session. */
     private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
     /** How long this node waits for a peer to fetch and restore a session that has moved there. */
@@ -73,12 +73,15 @@ public final class SessionHandover {
     private final Supplier<? extends EventExecutor> loops;
     private final AtomicInteger nextPeer = new AtomicInteger();
 
-    /** Sessions about which a request to a peer is in flight. */
+    /** The IDs of the sessions for which an RPC to a peer is in flight. */
     private final Set<String> inFlight = ConcurrentHashMap.newKeySet();
 
     private final Map<NodeId, Long> refusedAt = new ConcurrentHashMap<>();
 
-    /** Sessions of lost nodes that this node holds as their standby. They would end if it stopped. */
+    /**
+     * The sessions of lost nodes whose only replica is on this node. They must move to a peer before this node stops,
+     * or they end.
+     */
     private final Map<String, Binding> orphaned = new ConcurrentHashMap<>();
 
     /** Sessions that have moved to a peer which may not have fetched their state yet. */
@@ -143,12 +146,12 @@ public final class SessionHandover {
         }
     }
 
-    /** Returns whether sessions can continue on another node. A node has a standby exactly if a peer accepts sessions. */
+    /** Returns whether another node accepts sessions. This is the case exactly if this node has a standby. */
     public boolean isPossible() {
         return context.replication().hasStandby();
     }
 
-    /** Returns whether all members support adoption. */
+    /** Returns whether the cluster's feature level lets another node adopt a session that has no client connection. */
     public boolean canMoveDetached() {
         return cluster.level() >= Cluster.RESOURCE_LIMITS;
     }
@@ -157,7 +160,8 @@ public final class SessionHandover {
      * Asks a peer to adopt a detached session, unless too many requests are in flight. The caller retries for as long
      * as the session remains on this node.
      *
-     * @param overdue whether to stop waiting for the client's last stanzas to reach their recipients
+     * @param overdue whether to offer the session even though the client's last stanzas have not reached their
+     *     recipients yet
      */
     public void offer(ClientSession session, boolean overdue) {
         if (inFlight.size() >= MAX_IN_FLIGHT || !inFlight.add(session.id())) {
@@ -248,7 +252,10 @@ public final class SessionHandover {
         return !inFlight.isEmpty() || !outgoingMoves.isEmpty();
     }
 
-    /** Returns whether every peer has just refused, for example because the whole cluster is stopping. */
+    /**
+     * Returns whether no peer is available to adopt sessions, because each one is down, is draining or has just
+     * refused. This happens when the whole cluster is stopping.
+     */
     public boolean isRefusedByAll() {
         return peers().isEmpty();
     }
@@ -262,7 +269,10 @@ public final class SessionHandover {
         return ByteBufUtil.getBytes(out.writeBoolean(binding.waiting()));
     }
 
-    /** Reads the fields that identify a session and its location, which are all that a move needs. */
+    /**
+     * Decodes an adoption request. It contains only the session's identity and location, because a move needs nothing
+     * else.
+     */
     private static Binding read(byte[] request) {
         ByteBuf in = Unpooled.wrappedBuffer(request);
         return new Binding(

@@ -115,7 +115,10 @@ final class SessionMigration implements RemoteResumption {
                 && (now.waiting() || !now.node().equals(cluster.self()));
     }
 
-    /** Takes over a session without its client, if it is still where {@code from} says. It stays detached here. */
+    /**
+     * Moves a session to this node without a client connection, if its directory entry still matches {@code from}. The
+     * session then waits here for its client to resume.
+     */
     CompletionStage<ResumeResult> adopt(Binding from, EventLoop loop) {
         return migrate(
                 new DetachedStream(loop), from, null, () -> cluster.directory().move(from));
@@ -195,8 +198,8 @@ final class SessionMigration implements RemoteResumption {
     }
 
     /**
-     * Polls the session's node until it confirms that it has the session. A negative answer is not final: that node may
-     * be about to receive the session, or may just have left it to its standby, which the directory will then show.
+     * Polls the session's node until it confirms that it has the session. A negative answer is not final, because the
+     * session may still be moving to that node, or may just have been reassigned to that node's standby.
      */
     private void queryHostNode(
             Binding knownBinding, CompletableFuture<Optional<Binding>> location, AtomicBoolean denied) {
@@ -242,8 +245,9 @@ final class SessionMigration implements RemoteResumption {
      */
     void movedHere(Binding before, Binding after, boolean isReplay) {
         if (!isIncoming(after.session()) && !isReplay && cluster.bus().loop() instanceof EventLoop loop) {
-            // The log entry of the move was committed after this node's request had timed out, possibly while this node
-            // is fenced. The session is restored as detached, and the client will retry its resumption.
+            // No migration is waiting for this move: its log entry was committed after this node's request had timed
+            // out, possibly while this node is fenced. Restore the session without a connection; the client will retry
+            // its resumption.
             migrate(new DetachedStream(loop), after, null, () -> CompletableFuture.completedFuture(Optional.of(after)));
         }
         IncomingSession now = incoming.get(after.session());

@@ -32,10 +32,14 @@ final class SessionReplica {
     private static final int PRESENT = 5;
     private static final int ABSENT = 6;
 
-    /** Written only for sleeping sessions, which exist from feature level 5. */
+    /**
+     * The record type for stanzas that were removed from the queue without being sent. It is written only for sleeping
+     * sessions, which require feature level 5.
+     */
     private static final int REMOVED = 16;
 
-    // The heap of the objects around the bytes of a replica, of a queued stanza, and of a presence record.
+    // Estimates of the heap overhead of Java objects, in addition to the data: per replica, per queued stanza and per
+    // presence record.
     private static final int REPLICA_OVERHEAD_BYTES = 640;
     private static final int STANZA_OVERHEAD_BYTES = 32;
     private static final int PRESENT_OVERHEAD_BYTES = 152;
@@ -55,7 +59,10 @@ final class SessionReplica {
     /** The size of the stanzas that are queued for the client. */
     private long bytes;
 
-    /** The part of {@link #bytes} that another replica is charged for. */
+    /**
+     * The part of {@link #bytes} that consists of payloads shared with another replica. It is counted in that replica's
+     * footprint, not in this one's.
+     */
     private long sharedBytes;
 
     private long presentBytes;
@@ -120,7 +127,8 @@ final class SessionReplica {
         }
     }
 
-    // Replication records, which the session's node writes and the standby applies.
+    // The following methods encode and apply replication records. The session's node writes them, and the standby
+    // applies them.
 
     static void writeState(ByteBuf out, SessionState state) {
         out.writeByte(STATE);
@@ -202,7 +210,7 @@ final class SessionReplica {
         acknowledged = count;
     }
 
-    // Stanzas from the replicated log.
+    // The following methods track stanzas that are derived from the Raft log, such as room messages.
 
     private void advanceLogPosition(long newLogIndex, int newIndexInEntry) {
         if (newLogIndex != 0) {
@@ -217,10 +225,11 @@ final class SessionReplica {
     }
 
     /**
-     * Queues a stanza that the log has produced for the session. It is removed when the session's node reports having
-     * sent it, so whatever remains after that node fails was never sent.
+     * Queues a stanza for the session that was derived from a Raft log entry. The stanza is removed when the session's
+     * node reports that it has sent it. If that node fails, the remaining stanzas are those that the client still
+     * needs.
      *
-     * @param shared whether another replica holds the same payload and is charged for it
+     * @param shared whether another replica holds the same payload and already counts its memory
      * @return false if the stanzas queued for the client exceed the limits
      */
     boolean appendFromLog(
@@ -245,7 +254,7 @@ final class SessionReplica {
         followsLog = false;
     }
 
-    // Full snapshots.
+    // The following methods encode and decode a full snapshot of the replica.
 
     void write(ByteBuf out) {
         StanzaCodec.text(out, address);
@@ -282,7 +291,10 @@ final class SessionReplica {
         return committed;
     }
 
-    /** Encodes the replica for the node that takes the session over. Earlier releases ignore the trailing sequence number. */
+    /**
+     * Encodes the replica for the node that takes the session over, followed by the sequence number of the client's
+     * last committed room message. Earlier releases ignore that number.
+     */
     void writeForHandover(ByteBuf out) {
         write(out);
         out.writeInt(committed);

@@ -24,8 +24,9 @@ import org.trestle.xmpp.xml.Token;
 /**
  * An authenticated stream with another server, and its stream management (XEP-0198). Confined to the event loop.
  *
- * <p>The stanzas of a resumable stream are numbered by their position in it. When a peer resends stanzas after a failover,
- * their recipients therefore recognize them, in the same way as those of a resuming client.
+ * <p>Each inbound stanza of a resumable stream gets its position in the stream as its sequence number. If the peer
+ * resends stanzas after a failover, the recipients use these numbers to drop the duplicates, as they do for a resuming
+ * client.
  */
 public final class ServerSession implements ServerConnection.Handler {
     private static final Duration NEGOTIATION_TIMEOUT = Duration.ofSeconds(20);
@@ -34,12 +35,15 @@ public final class ServerSession implements ServerConnection.Handler {
     private static final int MAX_RESUMPTION_ID_CHARS = 4000;
     private static final int MAX_PENDING_REQUESTS = 8;
 
-    /** The cost of an element that is not a stanza, in the rate limit. */
+    /** The number of bytes added to the size of a non-stanza element when it is counted against the rate limit. */
     private static final int NONZA_BYTES = 20;
 
     /** Receives the events that concern outbound stanzas. */
     public interface Listener {
-        /** Reports the handled count of the previous stream. Returns false if that count is impossible. */
+        /**
+         * Reports the peer's handled count for the previous stream, which it sends in answer to a resumption request.
+         * Returns false if the count does not match the stanzas that were sent.
+         */
         boolean previousCount(int count);
 
         /** Reports that stanzas may be sent on a stream that this server has initiated. */
@@ -50,7 +54,10 @@ public final class ServerSession implements ServerConnection.Handler {
 
         void writable();
 
-        /** @param rejected whether the peer has ended the stream because of something that it received */
+        /**
+         * @param rejected whether the peer ended the stream with an error that blames this server's output, such as
+         *     {@code policy-violation}
+         */
         void closed(String reason, boolean rejected);
     }
 
@@ -98,7 +105,8 @@ public final class ServerSession implements ServerConnection.Handler {
     /**
      * Serves a stream that the peer has initiated.
      *
-     * @param offer receives this session once if it may carry outbound stanzas too
+     * @param offer called once with this session if the stream is bidirectional, so that it can be used for outbound
+     *     stanzas
      */
     public void accept(DialbackResponder responder, Consumer<ServerSession> offer) {
         dialback = responder;
@@ -165,7 +173,10 @@ public final class ServerSession implements ServerConnection.Handler {
         inbound.applyRateLimit(NONZA_BYTES + child.content().length, services.nanos());
     }
 
-    /** Makes the offer when the peer has either negotiated stream management or gone on without it. */
+    /**
+     * Makes a bidirectional stream available for outbound stanzas, at most once. Called when the peer has negotiated
+     * stream management, or has sent its first stanza without it.
+     */
     private void offerReverseDirection() {
         Consumer<ServerSession> offer = reverseOffer;
         if (offer != null) {
@@ -218,7 +229,8 @@ public final class ServerSession implements ServerConnection.Handler {
             startManagement(null, 0, 0, false);
             return;
         }
-        // The standby must know the stream before the peer relies on resuming it.
+        // Replicate the stream's ID to the standby node before confirming it, so that the peer can resume the stream
+        // even if this node fails.
         String id = StreamXml.newId();
         CompletableFuture<Boolean> replicated = new CompletableFuture<>();
         services.counts().replicate(key(id), 0, () -> replicated.complete(true));
@@ -291,7 +303,10 @@ public final class ServerSession implements ServerConnection.Handler {
         });
     }
 
-    /** Sends the handled count once its stanzas and the count itself would survive a failure of this node. */
+    /**
+     * Sends an acknowledgement with the handled count, and then runs {@code then}. It first waits until both the
+     * handled stanzas and the count would survive a failure of this node.
+     */
     private void acknowledge(Runnable then) {
         int handled = inbound.received();
         Runnable answer = () -> {
@@ -383,8 +398,8 @@ public final class ServerSession implements ServerConnection.Handler {
     }
 
     /**
-     * Ends the stream without losing inbound stanzas. With stream management, the peer learns which ones were handled.
-     * Without it, those in flight are still handled.
+     * Ends the stream without losing inbound stanzas. With stream management, a final acknowledgement tells the peer
+     * which stanzas were handled. Without it, the server keeps handling stanzas until the peer closes its side.
      */
     public void closeGracefully(@Nullable StreamError error, String reason) {
         if (closing) {

@@ -23,7 +23,7 @@ public final class ContentNamespace {
 
     private ContentNamespace() {}
 
-    /** Returns the stanza for a server-to-server stream. */
+    /** Converts a stanza from {@code jabber:client} for sending on a server-to-server stream. */
     public static Stanza outbound(Stanza stanza) {
         return mentions(stanza.payload(), CLIENT) ? inherit(stanza, Namespaces.CLIENT, Namespaces.SERVER) : stanza;
     }
@@ -33,7 +33,10 @@ public final class ContentNamespace {
         return mentions(stanza.payload(), SERVER) ? inherit(stanza, Namespaces.SERVER, Namespaces.CLIENT) : stanza;
     }
 
-    /** Avoids parsing the payloads that do not contain the namespace at all, which are nearly all. */
+    /**
+     * Returns whether the payload's bytes contain the namespace. Nearly no payload does, so this check avoids most
+     * parsing.
+     */
     private static boolean mentions(byte[] payload, byte[] namespace) {
         for (int i = 0; i + namespace.length <= payload.length; i++) {
             if (payload[i] == namespace[0]

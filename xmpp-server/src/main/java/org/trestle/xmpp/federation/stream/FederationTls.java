@@ -17,9 +17,9 @@ import org.trestle.net.ServerTls;
 import org.trestle.xmpp.federation.policy.DomainPair;
 
 /**
- * The TLS contexts of server-to-server connections. A handshake accepts any certificate, because Java's checks would
- * refuse one without the {@code clientAuth} purpose and would rule out dialback. {@link PeerCertificateVerifier} decides
- * afterwards. Thread-safe.
+ * The TLS contexts of server-to-server connections. The handshake accepts any certificate, and
+ * {@link PeerCertificateVerifier} checks it afterwards. Java's own checks are not used, because they would reject
+ * certificates without the {@code clientAuth} purpose, and peers that authenticate by dialback instead. Thread-safe.
  */
 public final class FederationTls {
     /** The ALPN protocol name for servers (XEP-0368). */
@@ -27,7 +27,10 @@ public final class FederationTls {
 
     private static final int DEFAULT_PORT = 5269;
 
-    /** The client contexts are created again after this many certificates have been used, which frees replaced ones. */
+    /**
+     * The cache of client TLS contexts, one per certificate, is cleared when it exceeds this size. This frees the
+     * contexts of certificates that have been replaced.
+     */
     private static final int MAX_CLIENT_CONTEXTS = 256;
 
     private final ServerKeys keys;

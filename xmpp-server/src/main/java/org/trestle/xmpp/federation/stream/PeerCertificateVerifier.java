@@ -34,9 +34,9 @@ import org.trestle.net.HostNames;
 import org.trestle.net.ServerTrust;
 
 /**
- * Decides whether a certificate identifies a server's domain (RFC 6120 13.7.2). A certificate with only the
- * {@code serverAuth} purpose is accepted in both directions, because public CAs issue no others. Revocation is not
- * checked. Thread-safe.
+ * Decides whether a certificate identifies a server's domain (RFC 6120 13.7.2). A certificate that has only the
+ * {@code serverAuth} purpose is accepted as a client certificate too, because public CAs do not issue certificates with
+ * {@code clientAuth}. Revocation is not checked. Thread-safe.
  */
 public final class PeerCertificateVerifier {
     private static final String XMPP_ADDR = "1.3.6.1.5.5.7.8.5";

@@ -52,7 +52,9 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
     private static final XmlLimits AUTHENTICATED =
             XmlLimits.AFTER_AUTHENTICATION.withMaxBytes(ServerXml.MAX_STANZA_BYTES);
 
-    /** The replies to a peer that does not read may occupy this much before the connection is closed. */
+    /**
+     * The connection is closed if more than this many bytes of output are waiting because the peer does not read them.
+     */
     private static final int MAX_UNREAD_BYTES = 2 * ServerXml.MAX_STANZA_BYTES;
 
     /** Receives the events of a connection. */
@@ -61,10 +63,10 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
 
         void element(Token.Child child);
 
-        /** Called when the peer has caught up with the output. */
+        /** Called when the connection has become writable again, because the peer has read the pending output. */
         default void writable() {}
 
-        /** Called once, when no further element follows. {@code reason} is worded for the operator. */
+        /** Called once when the stream has ended. {@code reason} is a description for the operator. */
         void closed(String reason);
     }
 
@@ -151,7 +153,10 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Returns the description of the stream error that the peer has sent, which starts with its condition, or null. */
+    /**
+     * Returns the stream error that the peer has sent, as its condition followed by any text, or null if it has sent
+     * none.
+     */
     public @Nullable String peerError() {
         return peerError;
     }
@@ -197,7 +202,10 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
         headerSent = false;
     }
 
-    /** Starts TLS and restarts the stream. Plaintext that is still buffered ends the connection (RFC 6120 5.4.3.3). */
+    /**
+     * Starts TLS and restarts the stream. If the peer has already sent further plaintext, the connection is closed
+     * instead (RFC 6120 5.4.3.3).
+     */
     public void startTls(SslHandler tls) {
         if (tokenizer.buffered() > 0) {
             abort("the peer sent plaintext after the STARTTLS negotiation");
@@ -208,7 +216,10 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
         restart();
     }
 
-    /** Charges the buffers of a TLS handler that the caller adds to the pipeline. */
+    /**
+     * Counts the buffers of a TLS handler against this node's memory limits, and returns the handler. The caller adds
+     * it to the pipeline.
+     */
     public SslHandler watched(SslHandler tls) {
         return guard.watch(tls);
     }
@@ -241,7 +252,10 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
         guard.priority(Priority.ANONYMOUS);
     }
 
-    /** Stops handling input until {@link #resume} has been called for every holder. */
+    /**
+     * Pauses input on behalf of {@code holder}. Input continues when every object that has paused it has called
+     * {@link #resume}.
+     */
     public void pause(Object holder) {
         if (pausedBy.add(holder)) {
             input.wanted(false);
@@ -355,7 +369,8 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void channelWritabilityChanged(ChannelHandlerContext ignored) {
-        // The event can fire during a write, which the handler must be able to finish first.
+        // Notify the handler in a later task. This event can fire in the middle of the handler's own write, which must
+        // finish first.
         loop().execute(() -> {
             if (handler != null && isWritable()) {
                 handler.writable();

@@ -42,7 +42,10 @@ public final class ServerXml {
                 + attribute("type", type) + '>' + escapedKey + "</db:" + name + '>';
     }
 
-    /** Returns a stream management element (XEP-0198) with attributes that {@link #attribute} has written. */
+    /**
+     * Returns a stream management element (XEP-0198). {@code attributes} is XML text in the format of
+     * {@link #attribute}.
+     */
     public static String management(String name, String attributes) {
         return '<' + name + " xmlns='" + Namespaces.STREAM_MANAGEMENT + '\'' + attributes + "/>";
     }
