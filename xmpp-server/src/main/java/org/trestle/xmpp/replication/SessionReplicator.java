@@ -94,8 +94,8 @@ public final class SessionReplicator implements NodeReplication, AutoCloseable {
         cluster.rpc().register(FETCH_SUBJECT, move -> store.handoverState(text(move)));
         cluster.rpc().register(HOSTS_SUBJECT, session -> {
             if (!cluster.hasValidLease()) {
-                // Stanzas sent to this session may not have arrived. The bus returns them to their senders' nodes only
-                // when the cluster declares this node lost, so the session must not move before that.
+                // Refuse to hand the session over without a lease. Stanzas that other nodes have sent to it may not
+                // have arrived, and those nodes reroute them only after the cluster has declared this node lost.
                 return CompletableFuture.failedFuture(
                         new IllegalStateException("this node has no valid lease and cannot hand over sessions"));
             }
@@ -113,7 +113,7 @@ public final class SessionReplicator implements NodeReplication, AutoCloseable {
         store.applyFrame(from, frame);
     }
 
-    // Standby assignment and full replication.
+    // The following methods handle a change of the standby node and send it snapshots of all sessions.
 
     private void onStandbyChanged(@Nullable Standby next) {
         standby = next;
@@ -125,7 +125,10 @@ public final class SessionReplicator implements NodeReplication, AutoCloseable {
         }
     }
 
-    /** Offers this node as a standby, and replicates all of its sessions, because it has started serving. */
+    /**
+     * Called when this node starts serving. Announces whether it can act as a standby for other nodes, and sends
+     * snapshots of all its sessions to its own standby.
+     */
     void onServing() {
         publishEligibility();
         Standby current = standby;
@@ -134,7 +137,10 @@ public final class SessionReplicator implements NodeReplication, AutoCloseable {
         }
     }
 
-    /** Makes the other nodes choose a standby other than this node, or makes it eligible again. Called by one thread at a time. */
+    /**
+     * Sets whether this node is draining. Other nodes do not choose a draining node as their standby. Calls must not
+     * overlap.
+     */
     public void setDraining(boolean on) {
         if (draining != on) {
             draining = on;
@@ -153,8 +159,8 @@ public final class SessionReplicator implements NodeReplication, AutoCloseable {
     }
 
     /**
-     * Sends snapshots of all sessions to the standby. A node that is not serving sends nothing, because its sessions
-     * belong to its previous standby.
+     * Sends snapshots of all sessions to the standby. Does nothing while this node is not serving, because its previous
+     * standby is then responsible for its sessions.
      */
     private void replicateAll(Standby to) {
         if (!cluster.serving()) {
@@ -279,7 +285,10 @@ public final class SessionReplicator implements NodeReplication, AutoCloseable {
         return batcher(session.loop()).nextRecord(session);
     }
 
-    /** Has the writer write its scheduled records at the end of the current iteration of the session's event loop. */
+    /**
+     * Schedules {@code writer} to write its pending replication records at the end of the current iteration of the
+     * session's event loop.
+     */
     void markDirty(ClientSession session, ReplicaWriter writer) {
         batcher(session.loop()).markDirty(writer);
     }
@@ -312,7 +321,7 @@ public final class SessionReplicator implements NodeReplication, AutoCloseable {
         }
     }
 
-    /** Creates the replication of a new session. */
+    /** Creates the {@link ReplicaWriter} that replicates a new session to the standby. */
     public StreamReplication newWriter(ResumableStream stream) {
         return new ReplicaWriter(stream, this);
     }
@@ -337,8 +346,9 @@ public final class SessionReplicator implements NodeReplication, AutoCloseable {
     }
 
     /**
-     * Fetches the state for a move. While this node has no valid lease, a failed fetch is retried until
-     * {@link ReplicaStore#HANDOVER_RETENTION} has passed, because the other node keeps the only replica for that long.
+     * Fetches a moving session's state from its previous node. If that fails while this node has no valid lease, the
+     * fetch is retried for up to {@link ReplicaStore#HANDOVER_RETENTION}, which is how long the previous node keeps the
+     * state.
      */
     private CompletionStage<byte[]> fetchWithRetries(NodeId node, String move, long since) {
         return attempt(node, move, MAX_FETCH_ATTEMPTS).exceptionallyCompose(failed -> {
@@ -353,7 +363,10 @@ public final class SessionReplicator implements NodeReplication, AutoCloseable {
         });
     }
 
-    /** Calls the RPC up to {@code attempts} times. The transport replaces a stuck link before the next attempt. */
+    /**
+     * Requests a moving session's state from {@code node}, up to {@code attempts} times. A retry can succeed because
+     * the transport replaces a stuck connection between attempts.
+     */
     private CompletionStage<byte[]> attempt(NodeId node, String move, int attempts) {
         CompletionStage<byte[]> answer = call(node, FETCH_SUBJECT, move);
         return attempts == 1 ? answer : answer.exceptionallyCompose(failed -> attempt(node, move, attempts - 1));

@@ -32,8 +32,9 @@ final class SessionSnapshots {
     }
 
     /**
-     * Returns a snapshot from which another node can continue the session. Its handled count excludes stanzas that their
-     * recipients' nodes have not acknowledged. The client must resend those, because later stanzas would otherwise overtake them.
+     * Returns a snapshot from which another node can continue the session. The snapshot's handled count (XEP-0198)
+     * includes only those of the client's stanzas that the recipients' nodes have acknowledged. The client therefore
+     * resends the others when it resumes, so that its later stanzas cannot overtake them.
      */
     static SessionReplica capture(ClientSession session, FailoverRouting router) {
         ResumableStream stream = ResumableStream.of(session);

@@ -10,16 +10,16 @@ import java.util.function.Supplier;
 import org.trestle.cluster.time.Timers;
 
 /**
- * The tasks of one event loop that wait for the standby to acknowledge earlier replication records. If the standby is
- * silent, one of the two nodes is about to be declared lost, and the quorum decides which: a node that can still commit
- * a log entry continues without the standby. Confined to that event loop.
+ * Queues the tasks of one event loop until the standby node has acknowledged the replication records that precede them.
+ * If the standby stops answering, the queue checks whether this node can still commit a log entry. If it can, this node
+ * is on the side of the quorum, and the tasks run without the acknowledgement. Confined to that event loop.
  */
 final class StandbyAckQueue {
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(200);
 
     /**
-     * The number of periodic checks that may pass without an acknowledgement while the standby is otherwise responsive.
-     * Together they last longer than the transport needs to replace a stuck link.
+     * How many periodic checks to wait for an acknowledgement from a standby that still sends other traffic. The total
+     * wait is longer than the transport needs to replace a stuck connection.
      */
     private static final int MAX_CHECKS_WITHOUT_ACK = 25;
 
@@ -59,7 +59,7 @@ final class StandbyAckQueue {
         return completed + tasks.size();
     }
 
-    /** Runs those of the first {@code count} tasks that are still waiting. */
+    /** Confirms the first {@code count} tasks that were ever added, and runs those that have not run yet. */
     void confirm(long count) {
         checks = 0;
         run(count);

@@ -6,9 +6,9 @@ import java.util.function.Consumer;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
- * Holds back the outbound stanzas of one stream until the standby has acknowledged them. A client reports only how many
- * stanzas it has received. If it had one that the replica lacks, that stanza could not be identified after a failover
- * and would be delivered twice. Confined to the session's event loop.
+ * Holds back the outbound stanzas of one stream until the standby node has acknowledged them. A resuming client reports
+ * only how many stanzas it has received, so the replica must contain every one of them. Otherwise a stanza could be
+ * delivered twice after a failover. Confined to the session's event loop.
  */
 final class UnreplicatedStanzas implements Runnable {
     private final Deque<Stanza> stanzas = new ArrayDeque<>(1);

@@ -18,9 +18,9 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 
 /**
- * Routes messages and presence addressed to a bare JID (RFC 6121 8.5.2). Unless a feature accepts the stanza, an
- * account without an available resource gets the same response as a nonexistent one (8.5.1), which prevents account
- * enumeration.
+ * Routes messages and presence addressed to a bare JID (RFC 6121 8.5.2). To prevent account enumeration, an offline
+ * account gets the same response as a nonexistent one (8.5.1), unless a feature such as offline storage accepts the
+ * stanza.
  */
 final class BareJidRouting {
     private final Directory directory;

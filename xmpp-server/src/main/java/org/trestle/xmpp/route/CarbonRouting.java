@@ -31,8 +31,8 @@ final class CarbonRouting {
     }
 
     /**
-     * Copies a message to the sender's other resources. A message to the sender's own account is copied as received
-     * instead.
+     * Sends carbon copies of a message to the sender's other resources. A message to the sender's own account is
+     * skipped here, because {@link #received} copies it.
      */
     void sent(FullJid sender, Message message, Envelope envelope) {
         Jid to = message.to();

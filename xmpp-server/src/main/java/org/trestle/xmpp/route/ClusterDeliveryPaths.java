@@ -7,7 +7,10 @@ import org.trestle.xmpp.endpoint.order.DeliveryPaths;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Message;
 
-/** The delivery paths of a cluster: its Raft log and its node bus. */
+/**
+ * The two paths on which a cluster delivers messages: through the Raft log, for messages that the recipient archives,
+ * or directly between nodes.
+ */
 record ClusterDeliveryPaths(Cluster cluster, RouteHooks hooks) implements DeliveryPaths {
     @Override
     public boolean usesLog(Message message, Jid from, Priority sender) {

@@ -5,7 +5,8 @@ import org.trestle.cluster.api.Directory;
 import org.trestle.xmpp.policy.LocalDomains;
 
 /**
- * Determines what serves a domain, which is the first routing decision for each stanza. Thread-safe.
+ * Classifies a domain as an account domain, a component, a service or another server. This is the first routing
+ * decision for each stanza. Thread-safe.
  *
  * @param accounts the local domains
  * @param mayConnect whether a component may connect as a domain
@@ -14,7 +15,7 @@ import org.trestle.xmpp.policy.LocalDomains;
 record DomainClassifier(
         LocalDomains accounts, Directory directory, Predicate<String> mayConnect, Predicate<String> isServiceDomain) {
 
-    /** Returns what serves a domain, which must be in canonical form. */
+    /** Returns the kind of entity that serves a domain. The domain must be in canonical form. */
     DomainKind of(String domain) {
         if (accounts.test(domain)) {
             return DomainKind.ACCOUNTS;

@@ -8,6 +8,6 @@ public enum DomainKind {
     COMPONENT,
     /** A feature of this server, such as rooms. */
     SERVICE,
-    /** Another server, or none. */
+    /** Any other domain. It belongs to a remote server, if it exists at all. */
     ANOTHER_SERVER
 }

@@ -70,9 +70,9 @@ final class FrameDispatcher {
     /**
      * Passes a frame to its handler.
      *
-     * @param senderLost whether the sending node has been declared lost. Its stanzas are then dropped, because either
-     *     the sending node gets them back from its bus as undelivered, or its clients will resend them. Its replication
-     *     records and receipts remain valid.
+     * @param senderLost whether the sending node has been declared lost. Its stanzas are then dropped to avoid
+     *     duplicates: that node reroutes them as undelivered if it is still running, and otherwise its clients resend
+     *     them. Its replication records and delivery receipts are still processed.
      */
     private void dispatch(NodeId node, ByteBuf bytes, boolean senderLost) {
         if (FrameType.isReplication(bytes)) {
@@ -128,8 +128,8 @@ final class FrameDispatcher {
     }
 
     /**
-     * Returns the address that identifies the stanza's sender for backpressure: the full JID of a session, or the
-     * domain of a component, whichever of its addresses the stanza is from.
+     * Returns the address of the connection to pause if the stanza's recipient is slow. For a session this is its full
+     * JID. For a component it is the domain, because all of a component's addresses share its connection.
      */
     private Jid sourceOf(Stanza stanza) {
         Jid from = stanza.from();

@@ -8,13 +8,13 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 
 /**
- * Handles the stanzas that the server answers itself. The features implement it, and it is called on the sender's event
- * loop. Responses go directly to the requesting connection if that is on this node, because routing by address reaches
- * only the active connection of a component.
+ * Handles the stanzas that the server answers itself. The features implement this interface, and it is called on the
+ * sender's event loop. If the requesting connection is on this node, the response is written directly to it. A
+ * component can have several connections, and a response routed by address would reach only the active one.
  */
 public interface LocalServices {
 
-    /** Returns the service for the domains that features serve. */
+    /** Returns the handler for stanzas addressed to a feature's own domain, such as the multi-user chat domain. */
     DomainService domains();
 
     /** Handles an IQ addressed to a local domain (RFC 6121 8.3, RFC 6120 10.5.2). */

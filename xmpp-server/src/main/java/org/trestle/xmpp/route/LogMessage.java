@@ -5,7 +5,10 @@ import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.Message;
 
-/** An archived message whose log entry is being applied. It is valid only during that call on the apply thread. */
+/**
+ * An archived message whose Raft log entry is being applied. The object is valid only on the thread that applies the
+ * log, and only until the entry has been applied.
+ */
 public interface LogMessage {
     long index();
 
@@ -14,19 +17,31 @@ public interface LogMessage {
 
     Priority senderPriority();
 
-    /** Returns the account that receives the message from the log, or null if it was delivered directly. */
+    /**
+     * Returns the account to which the message must be delivered when this log entry is applied, or null if the router
+     * has already delivered the message directly.
+     */
     @Nullable
     BareJid recipient();
 
-    /** Returns whether the sender is a local session whose account's other resources get carbon copies. */
+    /** Returns whether the sender is a local session, so that the other resources of its account get carbon copies. */
     boolean hasSentCarbons();
 
-    /** Returns whether the same log entry has stored the message offline, from where the recipient gets it. */
+    /**
+     * Returns whether this log entry has also put the message into offline storage. The recipient then gets it from
+     * there.
+     */
     boolean isStoredOffline();
 
-    /** Returns whether this process submitted the message, and is therefore responsible if nobody receives it. */
+    /**
+     * Returns whether this process submitted the message to the log. If so, it must handle the case that no session
+     * receives the message.
+     */
     boolean isSubmittedHere();
 
-    /** Returns the message with its ID in the account's archive (XEP-0359), if that archive has it. */
+    /**
+     * Returns the message with the stanza ID (XEP-0359) that it has in this account's archive. No ID is added if the
+     * account has not archived it.
+     */
     Message withArchiveId(BareJid account);
 }

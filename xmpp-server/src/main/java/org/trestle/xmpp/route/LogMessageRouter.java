@@ -46,7 +46,8 @@ final class LogMessageRouter {
     private boolean routeToRecipient(LogMessage logged, BareJid account) {
         List<Binding> bindings = directory.bindings(account.toString());
         if (logged.isStoredOffline()) {
-            // A session that has become available in the meantime gets the message from offline storage.
+            // Send only carbon copies, and only to sessions that do not receive offline messages. A session that has
+            // become available in the meantime gets the message from offline storage.
             copy(logged, account, bindings, RouteHooks.Direction.RECEIVED, each -> Availability.priority(each) >= 0);
             return true;
         }
@@ -70,7 +71,10 @@ final class LogMessageRouter {
         return count > 0;
     }
 
-    /** Matches the addressed resource if it is bound, and otherwise those that get a message to the bare JID. */
+    /**
+     * Returns a predicate for the sessions that get the original message: the addressed resource if it is bound, and
+     * otherwise the sessions that would get a message to the bare JID.
+     */
     static Predicate<Binding> recipients(Message message, List<Binding> bindings) {
         Jid to = message.to();
         String resource = to == null ? null : to.resource();

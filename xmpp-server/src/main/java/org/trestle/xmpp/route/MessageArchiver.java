@@ -8,20 +8,32 @@ import org.trestle.xmpp.stanza.Message;
 
 /** The routing stage that archives messages (XEP-0313). It runs on the sender's event loop, after the filters. */
 public interface MessageArchiver {
-    /** The deliveries that the archiver has taken over. It makes them through {@link LogMessageRouter}. */
+    /**
+     * Which deliveries of a message the archiver performs instead of the router. It performs them through
+     * {@link LogMessageRouter} when the message's log entry is applied.
+     */
     enum Takeover {
         /** The message is not archived. */
         NONE,
-        /** Only the sender archives the message, so the router still delivers it to the recipient. */
+        /**
+         * Only the sender's account archives the message. The archiver sends the sender's carbon copies, and the router
+         * still delivers the message to the recipient.
+         */
         SENT_CARBONS,
-        /** The recipient archives the message. */
+        /** The recipient's account archives the message. The archiver delivers the message and all carbon copies. */
         ALL
     }
 
-    /** Submits the message to the archives that want it, and defers its acknowledgement until it is in the log. */
+    /**
+     * Submits the message to the sender's and the recipient's archives, where enabled. The XEP-0198 acknowledgement to
+     * the sender is deferred until the message is committed.
+     */
     Takeover archive(Message message, Endpoint sender, DomainKind recipient);
 
-    /** Returns whether {@link #archive} would return {@link Takeover#ALL}. The message may lack its addresses. */
+    /**
+     * Returns whether the recipient's account would archive the message, in which case {@link #archive} returns
+     * {@link Takeover#ALL}. The message's {@code from} and {@code to} may still be unset.
+     */
     boolean isArchivedByRecipient(Message message, Jid from, Priority sender);
 
     /** Returns whether the account has an archive. Its clients then expect every stanza ID to be in that archive. */

@@ -15,9 +15,10 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
 
 /**
- * The hooks through which features take part in routing. The first stage chains several hooks, and the other stages
- * have at most one; a stage without a hook costs nothing. Hooks are set while the features are installed and are
- * read-only afterwards. They run on the sender's node and event loop, and must not block.
+ * The hooks through which features take part in routing: filters, stanza IDs, archiving and carbon copies. Several
+ * filters can be chained, but each of the other stages has at most one hook. A stage without a hook costs nothing.
+ * Hooks are set while the features are installed and are read-only afterwards. They run on the sender's node and event
+ * loop, and must not block.
  */
 public final class RouteHooks {
 
@@ -38,7 +39,8 @@ public final class RouteHooks {
     /** The second stage, which assigns the account's stanza ID (XEP-0359) to a message. */
     public interface Stamper {
         /**
-         * Removes the elements that only the server may add from a client's or component's message for this account.
+         * Removes the elements that only the server may add, such as stanza IDs, from a message that a client or
+         * component has sent to this account.
          */
         Message sanitized(Message message, BareJid account);
 
@@ -138,7 +140,10 @@ public final class RouteHooks {
         return router == null || router.route(message);
     }
 
-    /** Returns whether one of these sessions of the recipient's account would get the message itself. */
+    /**
+     * Returns whether any of the recipient's {@code sessions} would get the original message, as opposed to a carbon
+     * copy.
+     */
     public static boolean hasRecipient(Message message, List<Binding> sessions) {
         Predicate<Binding> recipients = LogMessageRouter.recipients(message, sessions);
         for (int i = 0; i < sessions.size(); i++) {
@@ -167,7 +172,10 @@ public final class RouteHooks {
         return hook == null ? message : hook.sanitized(message, account);
     }
 
-    /** Adds a stanza ID to a message that is not archived, unless clients would look for it in the account's archive. */
+    /**
+     * Adds a stanza ID to a message that is not archived. No ID is added if the account has an archive, because its
+     * clients expect to find every stanza ID there.
+     */
     Message stamped(Message message, BareJid account) {
         Stamper hook = stamp;
         MessageArchiver archives = archiver;

@@ -78,7 +78,8 @@ public final class Router implements StanzaRouter {
     /**
      * Creates the router. It receives nothing from other nodes until {@link #receiveFrames} is called.
      *
-     * @param isComponent whether a component may connect as a domain; this selects the error while it is disconnected
+     * @param isComponent whether a component may connect as a domain; stanzas for such a domain are not treated as
+     *     remote even while the component is disconnected
      * @param services handles the stanzas that the server answers itself
      * @param hooks the routing hooks of the features
      */
@@ -364,8 +365,8 @@ public final class Router implements StanzaRouter {
     }
 
     /**
-     * Stops listening to the directory and stops accepting the frames that the bus returns as undelivered. The next
-     * XMPP server that is started on this node receives those frames.
+     * Stops listening to the session directory and to frames that the node bus returns as undelivered. The bus keeps
+     * such frames until an XMPP server is started on this node again.
      */
     public void close() {
         bus.onReturned(null);

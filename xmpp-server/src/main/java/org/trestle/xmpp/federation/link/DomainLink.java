@@ -103,7 +103,7 @@ final class DomainLink {
         this.relayUntilNanos = usedNanos;
     }
 
-    // Sending stanzas.
+    // The following methods send stanzas.
 
     /** Sends a stanza that this node has routed. {@code source} is paused while the link is congested. */
     void submit(QueuedStanza stanza, @Nullable StanzaSource source) {
@@ -228,7 +228,7 @@ final class DomainLink {
                 || reverseStream() != null;
     }
 
-    // Claiming and releasing ownership of the link.
+    // The following methods claim and release ownership of the link.
 
     private boolean hasOwnersReplica() {
         return replica != null && owner != null && owner.node().equals(replicaSource);
@@ -351,7 +351,7 @@ final class DomainLink {
         Stream.of(returned, waiting, fromLog).forEach(StanzaBuffer::drain);
     }
 
-    // The standby's replica of the owner's queue.
+    // The following methods maintain the standby's replica of the queue.
 
     /**
      * Applies a replication frame from the link's owner. The caller has already read the link's key from {@code in}.
@@ -414,7 +414,7 @@ final class DomainLink {
         }
     }
 
-    // Keep-alive and timeouts.
+    // The following methods keep the link alive and apply its timeouts.
 
     void keepAlive() {
         keptAliveUntilNanos = services.federation.nanos() + KEEP_ALIVE.toNanos();

@@ -41,9 +41,9 @@ public final class BusLink {
     }
 
     /**
-     * Sends a stanza to a node, and returns false if the node is unreachable. A stanza for a session is buffered while
-     * the link is briefly down. A stanza for a component is not, because another connection of the component may be
-     * able to take it immediately.
+     * Sends a stanza to a node, and returns false if the node is unreachable. While the link is briefly down, a stanza
+     * for a session is buffered. A stanza for a component fails instead, so that the caller can try another connection
+     * of the component immediately.
      */
     public boolean send(NodeId node, RecipientMode recipient, @Nullable String endpoint, Envelope envelope) {
         if (!admits(node, envelope)) {
@@ -98,8 +98,8 @@ public final class BusLink {
     }
 
     /**
-     * Sends a stanza that {@code ComponentResendQueue} tracks to a component connection. It is buffered while the link is
-     * down.
+     * Sends a stanza to a component connection on another node, and asks that node for a delivery receipt (see
+     * {@code ComponentResendQueue}). The stanza is buffered while the link is down.
      */
     public boolean send(Attachment to, Envelope envelope, long queueId, int number) {
         Frame.RoutedStanza routed = routed(RecipientMode.ONLY, to.connection(), envelope);
@@ -118,7 +118,10 @@ public final class BusLink {
         bus.sendOrQueue(node, frame);
     }
 
-    /** Stores a stanza in the bus, which passes it to {@code ReturnedStanzaHandler} when this node is serving. */
+    /**
+     * Leaves a stanza with the node bus until this node is serving again. The bus then passes it to
+     * {@code ReturnedStanzaHandler} for routing.
+     */
     public boolean keepUntilServing(Frame.RoutedStanza routed) {
         return bus.holdUntilServing(FrameCodec.encode(ByteBufAllocator.DEFAULT, routed));
     }

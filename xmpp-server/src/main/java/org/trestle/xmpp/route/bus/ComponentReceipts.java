@@ -35,7 +35,10 @@ public final class ComponentReceipts {
         this.link = link;
     }
 
-    /** Records that all stanzas up to this number in a node's queue were written to the socket. */
+    /**
+     * Records that the stanzas in another node's resend queue have been written to the component's socket, up to and
+     * including {@code number}.
+     */
     void written(NodeId node, long queueId, int number) {
         pending.get()
                 .numbersByQueue
@@ -44,8 +47,8 @@ public final class ComponentReceipts {
     }
 
     /**
-     * Sends the pending receipts as soon as the minimum interval allows. If this node fails first, those stanzas are
-     * delivered twice.
+     * Sends the pending receipts as soon as the minimum interval allows. If this node fails before that, the senders
+     * resend the unconfirmed stanzas, and the component gets them twice.
      */
     public void send() {
         Pending now = pending.get();

@@ -72,7 +72,7 @@ public record Envelope(Stanza stanza, @Nullable StanzaSource source, int hops, S
         return new Envelope(stanza, source, hops + 1, session, sequenceNumber);
     }
 
-    /** Returns another stanza with the same routing metadata. */
+    /** Returns an envelope for {@code other} with the same routing metadata as this one. */
     public Envelope with(Stanza other) {
         return new Envelope(other, source, hops, session, sequenceNumber);
     }

@@ -47,10 +47,16 @@ public sealed interface Frame {
      */
     record Tracked(long queueId, int number, RoutedStanza routed) implements Frame {}
 
-    /** Delivery receipts: for each queue ID, the highest number that was written to the component's socket. */
+    /**
+     * Delivery receipts for stanzas to components. Maps the ID of each resend queue to the number of its last stanza
+     * that was written to the component's socket.
+     */
     record Receipts(Map<Long, Integer> numbersByQueue) implements Frame {}
 
-    /** A component connection has closed. Stanzas without an earlier {@link Receipts} receipt were not delivered. */
+    /**
+     * Reports that a component connection has closed. Any stanza that no earlier {@link Receipts} frame has confirmed
+     * was not delivered.
+     */
     record ConnectionClosed(String connection) implements Frame {}
 
     /** A component has lost a connection and may reconnect. */

@@ -18,7 +18,10 @@ public final class FrameType {
     /** A batch of session replication records. */
     public static final int REPLICATION = 0x20;
 
-    /** A stanza for another server, or a change of a replicated outbound link. It is sent only at feature level 5. */
+    /**
+     * A stanza for another server, or a replication update for an outbound server-to-server link. Sent only at feature
+     * level 5.
+     */
     public static final int FEDERATION = 0x30;
 
     private FrameType() {}

@@ -4,7 +4,10 @@ package org.trestle.xmpp.route.bus;
 public enum RecipientMode {
     /** Whichever endpoint has the address when the stanza arrives. */
     ADDRESS,
-    /** One specific endpoint, as the only recipient. If it has gone, the stanza is routed again by its address. */
+    /**
+     * The stanza is for one specific session or connection. If that has closed, the stanza is routed again by its
+     * address.
+     */
     ONLY,
     /** One of several endpoints that each get a copy. If that endpoint has closed, the copy is dropped. */
     EACH;

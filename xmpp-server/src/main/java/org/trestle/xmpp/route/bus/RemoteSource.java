@@ -16,7 +16,10 @@ public final class RemoteSource implements StanzaSource {
     private final Priority priority;
     private final @Nullable Receipt receipt;
 
-    /** Identifies a tracked stanza in its sender's queue, and holds the object that sends the receipt. */
+    /**
+     * The data for a delivery receipt: the object that sends it, and the stanza's queue ID and number on the sending
+     * node.
+     */
     public record Receipt(ComponentReceipts receipts, long queueId, int number) {}
 
     /**
@@ -33,7 +36,10 @@ public final class RemoteSource implements StanzaSource {
         this.receipt = receipt;
     }
 
-    /** Returns whether the sender's node resends the stanza to another connection unless it gets a receipt. */
+    /**
+     * Returns whether the sender's node expects a delivery receipt for the stanza. Without one, that node resends the
+     * stanza to another connection of the component.
+     */
     public static boolean isTrackedBySender(Envelope envelope) {
         return envelope.source() instanceof RemoteSource remote && remote.receipt != null;
     }

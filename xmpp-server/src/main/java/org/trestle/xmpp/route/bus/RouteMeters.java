@@ -49,7 +49,10 @@ public final class RouteMeters {
         counter(bounces, condition).increment();
     }
 
-    /** Counts presence that was delivered but not tracked, because the ledger had no room. */
+    /**
+     * Counts available presence that was delivered but not recorded in the {@code PresenceLedger}, because the ledger
+     * was full.
+     */
     public void untracked() {
         untracked.increment();
     }

@@ -2,7 +2,10 @@ package org.trestle.xmpp.route.bus;
 
 /** Why a stanza was dropped without an error. Counted as {@code xmpp.route.dropped} with the tag {@code why}. */
 public enum StanzaDropReason {
-    /** An error stanza without a recipient, which must not be answered (RFC 6121 8.5). */
+    /**
+     * An error stanza whose recipient is not available. An error must not be answered with another error (RFC 6121
+     * 8.5).
+     */
     ERROR_TO_NOBODY,
     /** An IQ result whose requester has gone. */
     RESULT_TO_NOBODY,
@@ -12,11 +15,11 @@ public enum StanzaDropReason {
     SCREENED,
     /** A headline for an account without an available resource (RFC 6121 8.5.2.2.1). */
     HEADLINE_TO_NOBODY,
-    /** One of several copies, whose recipient has just gone. */
+    /** A stanza that was sent to several sessions, dropped for one session that has just ended. */
     COPY,
     /** An unacknowledged message of an ended session, which other resources of the account have received. */
     ELSEWHERE,
-    /** Presence or an IQ response for a recipient that is not reading, whose stream is closed instead. */
+    /** Presence or an IQ response for a recipient that has stopped reading. The recipient's stream is closed. */
     TO_SLOW,
     /** Unavailable presence that arrived after the server had already sent one on behalf of the ended session. */
     GOODBYE_TWICE,
@@ -26,7 +29,7 @@ public enum StanzaDropReason {
     TWICE,
     /** The stanza was forwarded too many times. */
     HOPS,
-    /** A bus frame that could not be decoded, kept or accepted. */
+    /** A frame on the node bus that could not be decoded or buffered, or that came from a lost node. */
     FRAME,
     /** An error stanza could not be delivered to the sender. */
     ERROR_UNREACHABLE

@@ -14,23 +14,27 @@ import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.delivery.StanzaBouncer;
 
 /**
- * Keeps the order of the stanzas for a component while one of its connections to this node closes. The stanzas that the
- * connection has not written return to their senders' event loops one by one, and newer stanzas would overtake them. Each loop
- * therefore holds all stanzas for the component until the connection has left the directory and has returned everything.
+ * Preserves the order of the stanzas for a component while one of its connections to this node closes. Stanzas that the
+ * connection has not written go back to their senders' event loops to be rerouted, and newer stanzas could overtake
+ * them. Each event loop therefore holds all stanzas for the component until the connection has left the directory and
+ * all its unwritten stanzas have come back.
  *
  * <p>{@link ComponentResendQueue} does the same for connections to other nodes.
  */
 final class ClosingConnectionBuffer {
     /**
-     * Held stanzas are released after this time even if the connection is still in the directory, because its entry
-     * cannot be removed while there is no quorum.
+     * The longest time for which stanzas are held. They are normally released when the closing connection leaves the
+     * directory, but that cannot happen without a quorum.
      */
     private static final int TIMEOUT_SECONDS = 5;
 
     /** The limit per event loop and component. Further stanzas are bounced. */
     private static final long MAX_HELD_BYTES = 32 << 20;
 
-    /** How far a stanza had come when the connection closed. The stanzas are released in this order. */
+    /**
+     * How far a stanza had progressed towards the connection when the connection closed. Held stanzas are released in
+     * the order of these constants.
+     */
     private enum Stage {
         UNWRITTEN,
         IN_FLIGHT,
@@ -42,7 +46,7 @@ final class ClosingConnectionBuffer {
         final EventExecutor loop;
         final CompletableFuture<Void> closed = new CompletableFuture<>();
         final Map<EventExecutor, HeldStanzas> bySenderLoop = new ConcurrentHashMap<>();
-        /** Used only by the timer. */
+        /** The seconds since the connection started to close. Accessed only by {@link #tick}. */
         int ageSeconds;
 
         Closing(String connection, EventExecutor loop) {
@@ -51,7 +55,7 @@ final class ClosingConnectionBuffer {
         }
     }
 
-    /** Confined to one sender's event loop. */
+    /** The stanzas that one sender's event loop holds back for the component. Confined to that event loop. */
     private static final class HeldStanzas {
         final Map<Stage, List<Envelope>> byStage = new EnumMap<>(Stage.class);
         long bytes;
@@ -76,7 +80,7 @@ final class ClosingConnectionBuffer {
         this.next = next;
     }
 
-    /** Starts to hold the component's stanzas. Thread-safe. */
+    /** Starts to hold back all stanzas for the component, because one of its connections is closing. Thread-safe. */
     void closing(String domain, String connection, EventExecutor loop) {
         Closing previous = byDomain.put(domain, new Closing(connection, loop));
         if (previous != null) {
@@ -144,9 +148,9 @@ final class ClosingConnectionBuffer {
     }
 
     /**
-     * Releases the stanzas of connections that have been closing for too long, and removes old entries. An entry is
-     * kept for a while after its release, so that a sender's event loop that was busy in the meantime still holds new
-     * stanzas until the unwritten ones have come back. Called about once a second.
+     * Releases the held stanzas of connections that have been closing for too long, and forgets closed connections. A
+     * closed connection is remembered for a few seconds, because a busy event loop may not have received its unwritten
+     * stanzas yet and must still hold back newer ones. Called about once a second.
      */
     void tick() {
         byDomain.forEach((domain, closing) -> {

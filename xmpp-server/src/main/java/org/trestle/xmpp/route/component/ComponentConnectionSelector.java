@@ -80,8 +80,9 @@ final class ComponentConnectionSelector {
     }
 
     /**
-     * Handles a stanza for a component without a directory entry. A connection that is being drained gets stanzas until
-     * its stream ends; after that they are buffered until the component reconnects.
+     * Handles a stanza for a component that has no connection in the directory. If a connection on this node is being
+     * drained and is still open, it gets the stanza. Otherwise the stanza is buffered until the component reconnects,
+     * or bounced.
      */
     private void routeWithoutConnection(String domain, Envelope envelope) {
         Endpoint draining = reconnectBuffer.isReconnecting(domain)

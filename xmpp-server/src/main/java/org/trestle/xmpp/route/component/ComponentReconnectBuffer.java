@@ -47,7 +47,10 @@ final class ComponentReconnectBuffer implements Directory.Listener {
     private static final class StanzaQueue {
         final List<Envelope> all = new ArrayList<>();
         long bytes;
-        /** Whether the queue waits for older unconfirmed stanzas, even if the component is connected. */
+        /**
+         * Whether these stanzas must wait until older stanzas for the component have been confirmed, even if the
+         * component is connected.
+         */
         boolean isBlocked;
     }
 
@@ -99,14 +102,14 @@ final class ComponentReconnectBuffer implements Directory.Listener {
             return false;
         }
         if (!isReconnecting(domain) && !queue.isBlocked) {
-            release(key, false); // The component reconnected after the check above.
+            release(key, false); // The component has reconnected in the meantime, so nothing else would release the queue.
         }
         return true;
     }
 
     /**
-     * Buffers a stanza until it is {@linkplain #drain drained}, and returns false if there is no room. Must be called
-     * on an event loop.
+     * Buffers a stanza that must wait behind older, unconfirmed stanzas, until {@link #drain} is called. Returns false
+     * if there is no room. Must be called on an event loop.
      */
     boolean block(String domain, Envelope envelope) {
         StanzaQueue queue = queues.computeIfAbsent(new QueueKey(domain, loop.get()), known -> new StanzaQueue());

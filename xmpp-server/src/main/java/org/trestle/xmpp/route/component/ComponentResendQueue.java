@@ -28,7 +28,9 @@ import org.trestle.xmpp.route.bus.Frame;
  * stanzas wait behind them.
  */
 final class ComponentResendQueue {
-    /** After this many seconds without a receipt, the outcome of a stanza is considered unknown. */
+    /**
+     * After this many seconds without a receipt, it is considered unknown whether the component has received a stanza.
+     */
     private static final int RECEIPT_TIMEOUT_SECONDS = 10;
 
     /** The limit of the unconfirmed stanzas of one event loop for one connection. */
@@ -136,7 +138,8 @@ final class ComponentResendQueue {
     }
 
     /**
-     * Arranges for the component's blocked stanzas to be released as soon as {@link #hasUnconfirmedElsewhere} is false.
+     * Arranges for the stanzas that wait behind this event loop's unconfirmed stanzas for a component to be routed as
+     * soon as those have been confirmed.
      */
     void await(String domain) {
         ConnectionQueue queue = currentQueues.get().get(domain);
@@ -150,8 +153,8 @@ final class ComponentResendQueue {
     enum Outcome {
         SENT,
         /**
-         * The link or the queue has no room for a stanza of the sender's priority. The caller must not send the stanza
-         * to another connection of the component instead.
+         * The link or the queue has no room for a stanza of the sender's priority. The caller must bounce the stanza,
+         * and must not try another connection of the component.
          */
         REFUSED,
         /** The bus has not accepted the stanza. */
@@ -225,7 +228,7 @@ final class ComponentResendQueue {
         resendUnconfirmed(queue -> {
             boolean isLost = queue.to.node().equals(node) && !isAttached(queue);
             if (isLost && directory.active(queue.to.domain()) == null) {
-                // Buffering must start before the resent stanzas are routed.
+                // Start buffering for the component first, so that the resent stanzas are not bounced.
                 reconnectBuffer.expectReconnect(queue.to.domain());
             }
             return isLost;
@@ -267,8 +270,8 @@ final class ComponentResendQueue {
             queue.secondsWithoutReceipt = isConnected && !queue.awaited ? 0 : queue.secondsWithoutReceipt + 1;
             if (queue.secondsWithoutReceipt > RECEIPT_TIMEOUT_SECONDS) {
                 queue.secondsWithoutReceipt = 0;
-                // A connection that still exists may yet write its unconfirmed stanzas, so they stay in the queue, and
-                // only the newer stanzas that wait behind them are released.
+                // If the connection still exists, it may yet write its unconfirmed stanzas. Keep them in the queue, and
+                // release only the newer stanzas that wait behind them.
                 queue.loop.execute(isConnected ? () -> unblock(queue) : () -> end(queue, onUnknownOutcome));
             }
         }

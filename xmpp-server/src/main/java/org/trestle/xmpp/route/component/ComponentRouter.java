@@ -83,8 +83,8 @@ public final class ComponentRouter implements ComponentDelivery, Directory.Liste
     }
 
     /**
-     * See {@link ComponentConnectionSelector#route}. This switches to the sender's event loop, which keeps the stanzas of one sender
-     * in order.
+     * Routes a stanza to a component; see {@link ComponentConnectionSelector#route}. The work runs on the sender's
+     * event loop, which keeps the stanzas of one sender in order.
      */
     public void route(String domain, Envelope envelope, @Nullable String excludedConnection) {
         EventExecutor loop = senderLoop(envelope);
@@ -107,13 +107,19 @@ public final class ComponentRouter implements ComponentDelivery, Directory.Liste
         }
     }
 
-    /** Rechecks the feature level before routing to the new connection, because its node may not send receipts. */
+    /**
+     * Rechecks the cluster's feature level when a component connects, because the connection's node may run a release
+     * that sends no delivery receipts.
+     */
     @Override
     public void attached(Attachment attachment) {
         checkFeatureLevel();
     }
 
-    /** Waits for the lost node's last frames before resending, because they may contain receipts. */
+    /**
+     * Resends the unconfirmed stanzas for components on a lost node. The node's remaining frames are processed first,
+     * because they may contain delivery receipts.
+     */
     @Override
     public void nodeLost(NodeId node) {
         cluster.bus().whenDrained(node, () -> resendQueue.nodeLost(node));
@@ -129,7 +135,7 @@ public final class ComponentRouter implements ComponentDelivery, Directory.Liste
         resendQueue.resendUnconfirmed(connection);
     }
 
-    /** Starts buffering for a component that has lost a connection to another node. */
+    /** Starts to buffer stanzas for a component whose connection on another node was lost. */
     public void onRemoteDisconnect(String domain) {
         reconnectBuffer.expectReconnect(domain);
     }

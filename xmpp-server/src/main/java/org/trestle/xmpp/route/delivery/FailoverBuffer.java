@@ -15,9 +15,9 @@ import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.RecipientMode;
 
 /**
- * Buffers stanzas for a session whose node was lost and whose client has not resumed yet. Each event loop keeps the
- * stanzas that it would have sent and later releases them in the same order, so none is lost or overtaken. If the
- * client does not resume soon, the standby adopts the session and receives the buffered stanzas.
+ * Buffers stanzas for a session whose node was lost and whose client has not resumed yet. Each event loop buffers its
+ * own stanzas and later releases them in their original order. If the client does not resume soon, the standby node
+ * adopts the session and receives the buffered stanzas.
  */
 public final class FailoverBuffer implements Directory.Listener {
     /** The buffer limit of one event loop. */
@@ -73,8 +73,7 @@ public final class FailoverBuffer implements Directory.Listener {
      */
     boolean buffer(Binding to, RecipientMode recipient, Envelope envelope, boolean mayBeArriving) {
         if (bus.hasPendingReturns()) {
-            bus.returnFramesNow(); // Stanzas that the bus returns as undelivered are older than this one, so they
-            // must be handled first.
+            bus.returnFramesNow(); // Undelivered stanzas are older than this one and must go first.
         }
         boolean mustWait = to.waiting() || (mayBeArriving && isIncoming.test(to.session()));
         if (!mustWait && buffersByLoop.isEmpty()) {
@@ -95,8 +94,7 @@ public final class FailoverBuffer implements Directory.Listener {
             return false;
         }
         if (buffered == null || !buffered.bySession.containsKey(to.session())) {
-            bus.returnFramesNow(); // Stanzas that the bus returns as undelivered are older than the buffered ones,
-            // so they must be handled first.
+            bus.returnFramesNow(); // Undelivered stanzas are older and must be buffered first.
         }
         LoopBuffer loopBuffer = buffersByLoop.getOrDefault(loop, new LoopBuffer());
         SessionQueue queue = loopBuffer.bySession.getOrDefault(to.session(), new SessionQueue());
@@ -118,8 +116,8 @@ public final class FailoverBuffer implements Directory.Listener {
     }
 
     /**
-     * Rereads the directory, because the session may have moved before the queue existed, in which case no event would
-     * release it.
+     * Returns whether the session is still failing over, according to the current directory. The session may have moved
+     * just before its queue was created, and no later event would then release the queue.
      */
     private boolean isStillWaiting(Binding read) {
         Binding now = directory.binding(read.account(), read.resource());

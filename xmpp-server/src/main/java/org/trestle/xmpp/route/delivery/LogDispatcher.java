@@ -22,9 +22,9 @@ import org.trestle.xmpp.session.SessionLifecycle;
 import org.trestle.xmpp.stanza.Message;
 
 /**
- * Passes archived messages from the thread that applies the log to this node's sessions, and to the replicas for which
- * this node is the standby. As on the direct path, a slow recipient pauses the sender, and a message for which the
- * recipient has no room is bounced.
+ * Passes archived messages from the thread that applies the Raft log to this node's sessions, and to the session
+ * replicas that this node holds as a standby. As with direct delivery, a slow recipient pauses the sender, and a
+ * message is bounced if the recipient's queue is full.
  */
 public final class LogDispatcher implements AutoCloseable {
     private final Cluster cluster;
@@ -64,9 +64,9 @@ public final class LogDispatcher implements AutoCloseable {
     }
 
     /**
-     * Delivers a message to a session if it {@linkplain #isServedHere is served here}.
+     * Delivers a message to a session on this node, or adds it to the session's replica if this node is the standby.
      *
-     * @param copy whether other sessions get the message too, so that it is not rerouted if this one ends
+     * @param copy whether other sessions get the message too; it is then not rerouted if this session has ended
      */
     public void deliver(Binding to, Message message, long index, Priority sender, boolean copy) {
         if (endpoints.get(to.session()) instanceof ClientSession session) {
@@ -74,13 +74,16 @@ public final class LogDispatcher implements AutoCloseable {
         } else if (endpoints.replicas().hasReplica(to.session())) {
             endpoints.replicas().appendFromLog(to.session(), message, index, 0, copy);
         } else if (!to.waiting() && to.node().equals(cluster.self()) && cluster.serving()) {
-            // The session has ended, and the removal of its directory entry is in flight. A node that is not serving
-            // may be replaying old entries instead.
+            // The session has ended but is still in the directory, so reroute the message. This is skipped while the
+            // node is not serving, because it may be replaying old log entries.
             cluster.bus().loop().execute(() -> reroute(to.session(), message, index, copy));
         }
     }
 
-    /** Keeps a message that this node has submitted, in case the recipient's node fails before it applies the entry. */
+    /**
+     * Retains a message that this node has submitted to the Raft log, so that it can be rerouted if the recipient's
+     * node fails before it applies the log entry.
+     */
     public void retainUntilApplied(Binding to, Message message, long index) {
         if (to.waiting() || !to.node().equals(cluster.self())) {
             unapplied.add(to, message, index);
@@ -113,7 +116,8 @@ public final class LogDispatcher implements AutoCloseable {
         } else if (result != Endpoint.Delivery.CLOSED) {
             bounces.bounce(message, StanzaBouncer.QUEUE_FULL);
         } else if (session.lifecycle().ownership() != SessionLifecycle.Ownership.MOVED) {
-            // A session that has moved gets the message from its replica.
+            // Reroute only if the session has ended. One that has moved to another node gets the message from its
+            // replica.
             reroute(session.id(), message, index, copy);
         }
     }

@@ -40,7 +40,10 @@ final class PresenceLedger {
     private static final int SHARED_ADDRESS_CHARS = 160;
     private static final int BYTES_PER_ADDRESS_CHAR = 4;
 
-    /** A sender with fewer entries than this has its new entries admitted as if its priority were one level higher. */
+    /**
+     * A sender whose presence is tracked for fewer than this many recipients is treated as one priority level higher
+     * when an entry is added.
+     */
     private static final int FEW_ENTRIES = 4;
 
     private final Map<PresenceOrigin, Set<Watcher>> watchersBySender = new ConcurrentHashMap<>();
@@ -55,8 +58,8 @@ final class PresenceLedger {
     }
 
     /**
-     * Returns whether the entry exists or there is room for it. An anonymous sender that already has
-     * {@link #FEW_ENTRIES} or more entries is admitted only while the recipient is below half of its limit.
+     * Returns whether this sender's presence is already tracked for the recipient, or can be. An anonymous sender that
+     * has {@link #FEW_ENTRIES} or more entries may use only the first half of the recipient's limit.
      */
     boolean admits(PresenceOrigin from, Watcher receiver, Priority sender) {
         ReceivedPresence entry = new ReceivedPresence(from, receiver.to);
@@ -157,7 +160,7 @@ final class PresenceLedger {
                 && entries.stream().anyMatch(entry -> entry.from.jid().equals(from));
     }
 
-    /** Returns all senders, so that those of a disconnected component can be found. */
+    /** Returns all tracked senders. The caller uses this to find the addresses of a component that has disconnected. */
     Set<PresenceOrigin> senders() {
         return watchersBySender.keySet();
     }

@@ -33,11 +33,11 @@ import org.trestle.xmpp.stanza.Presence;
 
 /**
  * Sends unavailable presence on behalf of an ended session or component to every local endpoint that received its
- * available presence (RFC 6121 4.5.4). The directory triggers this, because a failed node cannot send the presence
- * itself.
+ * available presence (RFC 6121 4.5.4). This is triggered by the sender's removal from the replicated directory, because
+ * the sender's own node may have failed.
  *
- * <p>The presence delivered to a component is shared with the nodes of its other connections, so that whichever
- * connection is active when the sender ends is notified.
+ * <p>A component can have connections on several nodes. All of these nodes track the presence delivered to it, so that
+ * whichever connection is active when the sender ends gets the unavailable presence.
  */
 public final class PresenceTracker implements Directory.Listener {
     private final Supplier<NodeId> self;
@@ -76,8 +76,8 @@ public final class PresenceTracker implements Directory.Listener {
     }
 
     /**
-     * Returns whether an available presence must be refused because its sender is anonymous, already has several
-     * entries in the {@link PresenceLedger}, and is not admitted for another.
+     * Returns whether an available presence must be refused. This applies only to an anonymous sender whose presence is
+     * already tracked for several recipients, when the {@link PresenceLedger} has no room for another entry.
      */
     boolean refuses(Presence presence, Envelope envelope, Endpoint endpoint) {
         Jid from = presence.from();
@@ -118,14 +118,18 @@ public final class PresenceTracker implements Directory.Listener {
         }
     }
 
-    /** The priority distinguishes a remote user from a component whose domain has just been removed. */
+    /**
+     * Returns whether the sender is a user of another server. The domain alone does not decide this, because a
+     * component that has just been removed also looks remote; remote users are recognized by their anonymous priority.
+     */
     private boolean isFromRemoteUser(Jid from, Priority sender) {
         return sender == Priority.ANONYMOUS && isRemote.test(from.domain());
     }
 
     /**
-     * Stops tracking a sender whose unavailable presence is about to be delivered. Returns false if the endpoint was
-     * already notified, because the directory change arrived first. Runs on the endpoint's event loop.
+     * Stops tracking a sender whose unavailable presence is about to be delivered. Returns false if the presence is a
+     * duplicate, because the server has already sent one when the sender left the directory. Runs on the endpoint's
+     * event loop.
      */
     boolean onUnavailable(Presence presence, @Nullable StanzaSource source, Endpoint endpoint) {
         Jid from = presence.from();
@@ -183,8 +187,9 @@ public final class PresenceTracker implements Directory.Listener {
     }
 
     /**
-     * Checks again, after a log barrier, the senders that were missing from the directory when their presence arrived.
-     * Without a quorum they remain undecided.
+     * Rechecks the senders that were missing from the directory when their presence arrived, after this node has caught
+     * up with the Raft log. Sends unavailable presence for those that are still missing. Without a quorum, the check is
+     * postponed.
      */
     public void verifySenders() {
         if (unverified.isEmpty()) {
@@ -222,8 +227,9 @@ public final class PresenceTracker implements Directory.Listener {
     }
 
     /**
-     * Records presence that another node has delivered to a component with a connection here. The entry is added even
-     * if this node has not seen that connection in the log yet; an unneeded entry is removed when the sender ends.
+     * Records presence that another node has delivered to a component which also has a connection on this node. The
+     * entry is added even if that connection is not in this node's directory yet. An entry that turns out to be
+     * unneeded is removed when the sender ends.
      */
     public void seen(Frame.PresenceSeen seen) {
         PresenceLedger.Watcher watcher =
@@ -268,7 +274,10 @@ public final class PresenceTracker implements Directory.Listener {
         }
     }
 
-    /** Sends the component's tracked presence to the node of its new connection, which may have to take over. */
+    /**
+     * When a component connects to another node, tells that node whose presence the component has received. That node
+     * needs this information if its connection becomes the active one.
+     */
     @Override
     public void attached(Attachment attachment) {
         String audience = audience(attachment.domain());
