@@ -12,14 +12,17 @@ import org.trestle.xmpp.stream.c2s.WebStreams;
 import org.trestle.xmpp.stream.transport.tcp.StreamServer;
 
 /**
- * Refuses new connections while this node is starting, fenced, draining or stopping. The client and component ports are
- * closed and HTTP transports answer with 503, because proxies and clients try the next node only before a connection is
- * established. Thread-safe.
+ * Refuses new connections while this node is starting, fenced, draining or stopping. It closes the client and component
+ * ports and makes the HTTP transports answer with 503. A stream error would not do, because proxies and clients try the
+ * next node only if the connection attempt itself fails. Thread-safe.
  */
 final class ConnectionGate {
     private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
-    /** The listeners. More may be added to the lists later. */
+    /**
+     * The client, component and HTTP listeners that the gate opens and closes. Listeners may be added to the lists
+     * later.
+     */
     record Listeners(List<StreamServer> clients, List<StreamServer> components, WebStreams web) {}
 
     private final Cluster cluster;
@@ -48,7 +51,10 @@ final class ConnectionGate {
         return acceptsClients() && listeners.clients().stream().allMatch(StreamServer::isListening);
     }
 
-    /** Brings the ports into line with the node's state. If a port cannot be opened, this fails and is retried. */
+    /**
+     * Opens or closes the ports as the node's state requires. If a port cannot be opened, the stage fails and the
+     * update is retried.
+     */
     CompletionStage<Void> update() {
         synchronized (lock) {
             boolean clients = acceptsClients();

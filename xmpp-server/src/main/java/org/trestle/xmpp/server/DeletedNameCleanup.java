@@ -24,8 +24,9 @@ import org.trestle.xmpp.feature.pubsub.store.PubSubStore;
 import org.trestle.xmpp.feature.roster.SubscriptionCleaner;
 
 /**
- * Runs the cleanup of {@link DeletedNames} in the background, whether or not XMPP is enabled on this node. The leader
- * starts at once; the other nodes start after a delay, in case the leader has failed. Thread-safe.
+ * Removes the remaining data of deleted accounts and call bridges (see {@link DeletedNames}) in the background, whether
+ * or not XMPP is enabled on this node. The leader starts at once; the other nodes start after a delay, in case the
+ * leader has failed. Thread-safe.
  */
 public final class DeletedNameCleanup implements AutoCloseable {
     static final Duration RETRY_DELAY = Duration.ofSeconds(3);
@@ -66,7 +67,7 @@ public final class DeletedNameCleanup implements AutoCloseable {
                 cluster.onServing(serving -> schedule(Duration.ZERO)));
     }
 
-    /** Returns the instance that the creation of accounts and call bridges must use. */
+    /** Returns the registry of deleted names, which must be consulted whenever an account or call bridge is created. */
     public DeletedNames names() {
         return names;
     }
@@ -110,8 +111,9 @@ public final class DeletedNameCleanup implements AutoCloseable {
     }
 
     /**
-     * Removes the room affiliations that were left behind by earlier releases, which delete names without writing a
-     * tombstone. This runs once, when the feature level shows that no member runs such a release any more.
+     * Removes the room affiliations of accounts and call bridges that were deleted under an earlier release, which did
+     * not record deletions for cleanup. This runs once, when the feature level shows that no node runs such a release
+     * any more.
      */
     private CompletionStage<Void> removeOrphans() {
         if (names.isTracked() || cluster.level() < Cluster.RESOURCE_LIMITS) {

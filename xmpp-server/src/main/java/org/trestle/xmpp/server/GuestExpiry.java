@@ -23,7 +23,7 @@ import org.trestle.cluster.time.Timers;
 final class GuestExpiry implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(GuestExpiry.class);
 
-    /** How long the other nodes wait for the leader. */
+    /** How long after a guest's expiry a follower deletes the account itself, if the leader has not done so. */
     static final Duration FOLLOWER_DELAY = Duration.ofSeconds(3);
 
     /** How often the leader removes orphaned rows, which were written while their account was being deleted. */
@@ -60,7 +60,10 @@ final class GuestExpiry implements AutoCloseable {
         }
     }
 
-    /** Runs outside the event loops, because it scans every row. */
+    /**
+     * Removes the orphaned rows of deleted accounts, if this node is the leader. The work runs outside the event loops,
+     * because it scans every row.
+     */
     private void sweep() {
         if (cluster.serving() && cluster.status().role() == NodeRole.LEADER && sweeping.compareAndSet(false, true)) {
             CompletableFuture.supplyAsync(guests::sweep)

@@ -143,7 +143,7 @@ final class ServerCore {
         this(dependencies, dependencies.cluster().bus()::loop);
     }
 
-    /** @param loops chooses the event loop of a session that arrives without a connection */
+    /** @param loops chooses the event loop of a session that this node adopts without a client connection */
     ServerCore(Dependencies dependencies, Supplier<? extends EventExecutor> loops) {
         cluster = dependencies.cluster();
         timers = dependencies.timers();
@@ -386,9 +386,9 @@ final class ServerCore {
 
     /** Stops listening to the cluster. Called after all streams have closed. */
     void closeRouter(boolean nodeStopping) {
-        router.close(); // The router closes first, because returned stanzas need the features.
+        router.close(); // Close this before the features, which returned stanzas still need.
         if (!nodeStopping) {
-            failover.close(); // A stopping node keeps replicating, because stanzas can still arrive for its sessions.
+            failover.close(); // If the node is stopping, replication stays on, because stanzas can still arrive for its sessions.
         }
         features.close(nodeStopping);
         guests.close();

@@ -16,7 +16,7 @@ import org.trestle.store.StoreWrite;
 final class StoredDataCleaner implements DeletedNames.Cleaner {
     private static final String ACCOUNTS = "users";
 
-    /** This many names of the maximum length fit into one command. */
+    /** The maximum number of accounts per change. This many names of the maximum length fit into one Raft command. */
     private static final int NAMES_PER_CHANGE = 100;
 
     private final Tables tables;
@@ -40,8 +40,8 @@ final class StoredDataCleaner implements DeletedNames.Cleaner {
         Change.Builder change = Change.of();
         StoreWrite write = store.write();
         for (String account : accounts.subList(0, count)) {
-            // Another node may finish the cleanup first. The data of a new account with the same name must then
-            // survive.
+            // Require that the account still does not exist. Another node may finish the cleanup first and the name may
+            // then be reused, and the new account's data must not be deleted.
             change.delete(ACCOUNTS, account, Change.ABSENT);
             write.deleteOwner(account);
         }

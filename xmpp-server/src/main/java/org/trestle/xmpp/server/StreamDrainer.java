@@ -32,7 +32,9 @@ import org.trestle.xmpp.stream.StreamRedirector;
 final class StreamDrainer {
     private static final Logger LOG = LoggerFactory.getLogger(StreamDrainer.class);
 
-    /** How long a shutdown waits for the handover. The standby takes over the sessions that are left. */
+    /**
+     * How long a shutdown waits for its sessions to move to other nodes. The standby node takes over any that remain.
+     */
     static final Duration SHUTDOWN_TIMEOUT = Duration.ofSeconds(15);
 
     private static final Duration STEP = Duration.ofMillis(250);
@@ -46,7 +48,10 @@ final class StreamDrainer {
     /** How long a drain waits for a client's acknowledgement, or for its last stanzas to reach their receivers. */
     private static final Duration ACK_TIMEOUT = Duration.ofSeconds(5);
 
-    /** Most clients resume within this time, which saves moving their sessions twice. */
+    /**
+     * How long a disconnected client gets to resume on another node before a peer is asked to adopt its session. Most
+     * clients resume within this time, so that their sessions move only once.
+     */
     private static final Duration RESUME_GRACE = Duration.ofSeconds(4);
 
     /** A client that logs in during a drain gets this long to enable resumption. */
@@ -60,7 +65,7 @@ final class StreamDrainer {
     private final SessionReplicator replicator;
     private final Object lock = new Object();
 
-    /** When the drain reached each session, in nanoseconds. */
+    /** Maps each session ID to the time, in nanoseconds, at which the drain started to disconnect that session. */
     private final Map<String, Long> reachedAtNanos = new HashMap<>();
 
     private @Nullable StreamRedirector otherNodes;
@@ -105,7 +110,7 @@ final class StreamDrainer {
         onAcceptingChanged = listener;
     }
 
-    /** Drains clients and components to other nodes; null cancels that. */
+    /** Starts to drain clients and components to other nodes, or cancels the drain if {@code targets} is null. */
     void drainNode(@Nullable RedirectTargets targets) {
         synchronized (lock) {
             otherNodes = targets == null ? null : new StreamRedirector(targets::hasNodes, targets::forClient);
@@ -117,7 +122,10 @@ final class StreamDrainer {
         }
     }
 
-    /** Drains clients only, and redirects those that cannot resume to {@code target}; null cancels that. */
+    /**
+     * Starts to drain clients but not components. Clients that cannot resume are redirected to {@code target}. A null
+     * target cancels the drain.
+     */
     void drainClients(@Nullable String target) {
         synchronized (lock) {
             host = target;
@@ -179,9 +187,9 @@ final class StreamDrainer {
     }
 
     /**
-     * Decides whether this node accepts new connections. Refusing connections makes proxies and clients try the next
-     * node. If {@code xmpp drain} is active and no other node accepts sessions, new clients are accepted instead, and
-     * are redirected to the host that was given to that command.
+     * Decides whether this node accepts new connections. A draining node normally refuses them, so that proxies and
+     * clients try the next node. The exception is {@code xmpp drain} when no other node accepts sessions: new clients
+     * are then accepted and redirected to the host that was given to that command.
      */
     private void updateAccepting() {
         boolean components = otherNodes == null && shutdown == null;
@@ -273,7 +281,8 @@ final class StreamDrainer {
             if (!isActive()) {
                 return new DrainProgress(sessions.size(), components, null, false);
             }
-            // In a cluster of mixed releases, detached sessions stay until the standby takes them over.
+            // If the feature level does not allow adoption, disconnected sessions stay here until this node stops and
+            // its standby takes them over. Do not count them as remaining work.
             int leftToStandby =
                     handover.isPossible() && !handover.canMoveDetached() ? count(ClientSession::isDetached) : 0;
             return new DrainProgress(

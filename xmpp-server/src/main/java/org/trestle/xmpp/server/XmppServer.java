@@ -140,7 +140,8 @@ public final class XmppServer {
                 settings,
                 loops);
         CompletableFuture<XmppServer> opened = new CompletableFuture<>();
-        // The ports are bound even if they close again at once, so that a conflict stops the start.
+        // Bind the ports even if the node does not accept connections yet and closes them again at once. A port that is
+        // already in use then makes the start fail.
         server.listen(settings, loops)
                 .thenCompose(bound -> server.gate.update())
                 .whenComplete((done, failed) -> {
@@ -229,8 +230,9 @@ public final class XmppServer {
     }
 
     /**
-     * Serves a client whose connection was accepted on another port. These connections share the limits of one port;
-     * see {@link StreamServer#adopt}. Must be called on the connection's event loop, which must belong to this server.
+     * Takes over a client connection that was accepted on a port shared with other protocols. All such connections
+     * count against one common set of port limits; see {@link StreamServer#adopt}. Must be called on the connection's
+     * event loop, which must belong to this server.
      *
      * @return false if this node accepts no clients; the caller then closes the connection
      */
@@ -289,7 +291,7 @@ public final class XmppServer {
         return core.drainer().handOverForShutdown();
     }
 
-    /** Returns what still depends on this node. Thread-safe. */
+    /** Returns the sessions and connections that still depend on this node during a drain. Thread-safe. */
     public DrainProgress remaining() {
         return core.remaining();
     }

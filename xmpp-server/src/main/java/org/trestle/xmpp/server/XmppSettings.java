@@ -73,7 +73,10 @@ public record XmppSettings(
         components = List.copyOf(components);
     }
 
-    /** Returns a copy of these settings that uses the given handshake gate, which all ports of the node share. */
+    /**
+     * Returns a copy of these settings with the given {@link HandshakeGate}, which limits the handshakes on all ports
+     * of the node.
+     */
     public XmppSettings withGate(HandshakeGate gate) {
         ClientSettings gated = new ClientSettings(
                 client.tlsRequired(), client.saslAttempts(), client.limits(), gate, client.proxies());

@@ -4,10 +4,10 @@ import java.util.Arrays;
 import org.trestle.cluster.api.Binding;
 
 /**
- * Encodes the attributes that a session publishes in the directory. They are empty while the session is connected but
- * not available. An available session publishes one byte of priority (RFC 6121 4.7.2.3), and a second byte holds flags
- * if any are set. A session with PEP interests adds their length in a third byte, and then the interests. Later releases may
- * append bytes, which this release ignores.
+ * Encodes the attributes that a session publishes in the cluster's session directory. They are empty for a session that
+ * is not available and has no flags set. Otherwise the first byte is the presence priority (RFC 6121 4.7.2.3), and an
+ * optional second byte holds flags. If the session wants PEP notifications, the third byte is the length of its encoded
+ * notification filter, which follows. Later releases may append bytes, which this release ignores.
  */
 public final class Availability {
     /** The lowest priority (RFC 6121 4.7.2.3). */
@@ -52,8 +52,9 @@ public final class Availability {
     }
 
     /**
-     * Returns the attributes with the session's interests in PEP notifications (XEP-0163), which are opaque here. A session
-     * that is not available has none.
+     * Returns the attributes with {@code interests} added, which is the session's encoded filter for PEP notifications
+     * (XEP-0163). This class does not interpret it. The attributes of a session that is not available are returned
+     * unchanged.
      */
     public static byte[] withInterests(byte[] attributes, byte[] interests) {
         if (interests.length > MAX_INTEREST_BYTES) {
@@ -72,7 +73,7 @@ public final class Availability {
         return extended;
     }
 
-    /** Returns the interests that were added with {@link #withInterests}, or an empty array. */
+    /** Returns the session's encoded PEP notification filter (see {@link #withInterests}), or an empty array. */
     public static byte[] interests(byte[] attributes) {
         return attributes.length <= INTERESTS
                 ? CONNECTED

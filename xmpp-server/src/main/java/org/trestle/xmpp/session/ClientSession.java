@@ -31,7 +31,7 @@ import org.trestle.xmpp.xml.Element;
 /**
  * The session of one bound resource (RFC 6120 7, RFC 6121 4). It stamps the client's stanzas with its full JID and
  * handles those without a {@code to} address (RFC 6120 10.3). {@link SessionPresence} manages its presence, and
- * its {@link StreamManager} lets it outlive its stream.
+ * {@link StreamManager} lets the client resume it after losing the connection.
  */
 public final class ClientSession extends Endpoint {
     private static final Element PING = Element.of("ping", "urn:xmpp:ping").build();
@@ -58,7 +58,8 @@ public final class ClientSession extends Endpoint {
         this.lifecycle = new SessionLifecycle(phase);
         this.presenceState = new SessionPresence(this, sessions);
         this.manager = sessions.sessionContext().streamManagers().apply(this);
-        // The messages of anonymous users and guests are never archived.
+        // SenderOrder keeps archived and unarchived stanzas in order. Anonymous users and guests do not need it,
+        // because their messages are never archived.
         this.order = priority() == Priority.ANONYMOUS ? null : new SenderOrder(new OrderedSender(this, this::dispatch));
     }
 
@@ -76,7 +77,10 @@ public final class ClientSession extends Endpoint {
         return query;
     }
 
-    /** Replaces the {@linkplain #query() query} when the session is resumed or restored. The caller replicates the change. */
+    /**
+     * Replaces the URL parameters and token of the login when the session is resumed or restored. The caller must
+     * replicate the change.
+     */
     public void query(WebQuery replacement) {
         query = replacement;
     }
@@ -90,12 +94,12 @@ public final class ClientSession extends Endpoint {
         return presenceState;
     }
 
-    // Stanzas from the client.
+    // The following methods handle stanzas from the client.
 
     @Override
     public void stanza(Stanza stanza) {
         if (manager.isEnabled() && (!isOpen() || mayHaveFailedOver())) {
-            return; // The client already has its final handled count and will resend this stanza.
+            return; // Ignore the stanza. It is not counted as handled, so the client will resend it.
         }
         if (!isClosed()) {
             handle(stanza);
@@ -104,8 +108,9 @@ public final class ClientSession extends Endpoint {
     }
 
     /**
-     * Returns whether another node may continue this session. An incoming stanza must then be ignored here, because the
-     * client will resend it to that node. If this node's lease has expired, this method also closes the connection.
+     * Returns whether the session may be continuing on another node. If so, the caller must ignore the incoming stanza,
+     * because the client will resend it there. If this node's lease has expired, this method also closes the
+     * connection.
      */
     private boolean mayHaveFailedOver() {
         if (lifecycle.connection() == Connection.ATTACHED
@@ -170,8 +175,8 @@ public final class ClientSession extends Endpoint {
     }
 
     /**
-     * Returns the sequence number of the stanza being handled, by which recipients detect a duplicate that is resent
-     * through another node. It is 0 if failover is not possible. Runs on the session's event loop.
+     * Returns the sequence number of the stanza being handled. Recipients use it to detect a duplicate if the client
+     * resends the stanza after a failover. It is 0 if failover is not possible. Runs on the session's event loop.
      */
     @Override
     public int sequenceNumber() {
@@ -187,7 +192,7 @@ public final class ClientSession extends Endpoint {
         context().router().route(stanza.withFrom(jid), this);
     }
 
-    // Operations for the router and features.
+    // The following methods are called by the router and by features.
 
     /**
      * Answers a presence probe if its sender is authorized to see this session's presence, and ignores it otherwise
@@ -226,9 +231,13 @@ public final class ClientSession extends Endpoint {
         return attributes;
     }
 
-    // Ordering after the full JID was rebound from another node.
+    // The following methods preserve stanza order when this session replaces one with the same full JID on another
+    // node.
 
-    /** Records that this session replaces one on another node. Must be called before anything is delivered. */
+    /**
+     * Starts to detect reordered stanzas, because this session replaces one with the same full JID on another node.
+     * Must be called before anything is delivered to this session.
+     */
     public void guardOrderAfterRebind() {
         rebindGuard = new RebindOrderGuard(context().nanos());
     }
@@ -244,7 +253,7 @@ public final class ClientSession extends Endpoint {
         return guard != null && guard.isOvertaken(stanza, hops);
     }
 
-    // Replication and migration between nodes.
+    // The following methods support replication and migration between nodes.
 
     @Override
     public boolean isNew(String sender, int number) {
@@ -266,7 +275,10 @@ public final class ClientSession extends Endpoint {
         manager.replication().advanceLogPosition(position);
     }
 
-    /** Accounts for and replicates a change of the session's presence, attributes or query. */
+    /**
+     * Updates the session's memory accounting and its replica after a change of its presence, attributes or URL
+     * parameters.
+     */
     public void replicateState() {
         stateChanged();
         manager.replication().stateChanged();
@@ -278,9 +290,9 @@ public final class ClientSession extends Endpoint {
     }
 
     /**
-     * Stops acting for the client because this node's epoch has ended. Nothing more is committed, acknowledged or
-     * replicated. The session still queues its outbound stanzas, so that it can be resumed from this object instead of
-     * from a replica if the node recovers. Thread-safe.
+     * Suspends the session because this node has lost its quorum or was declared lost. Nothing more is committed,
+     * acknowledged or replicated for it. The session still queues its outbound stanzas, so that it can be resumed from
+     * this object instead of from a replica if the node recovers. Thread-safe.
      */
     public void suspend() {
         lifecycle.advance(Ownership.SUSPENDED);
@@ -288,8 +300,8 @@ public final class ClientSession extends Endpoint {
     }
 
     /**
-     * Returns whether this node has stopped serving the session, because the session was suspended or has moved. It can
-     * then continue only by being moved to a node in the directory, as after a crash of this node. Thread-safe.
+     * Returns whether this node has stopped serving the session, because the session was suspended or has moved. Such a
+     * session can continue only through a failover, as if this node had crashed. Thread-safe.
      */
     public boolean isSuperseded() {
         if (lifecycle.ownership() == Ownership.LOCAL
@@ -320,8 +332,8 @@ public final class ClientSession extends Endpoint {
     }
 
     /**
-     * Closes the local session after it has moved to another node. It keeps its directory entry, and its queued stanzas
-     * are not rerouted. Runs on the session's event loop.
+     * Closes the local session object after the session has moved to another node. The directory entry is not removed
+     * and queued stanzas are not rerouted, because the new node has taken over both. Runs on the session's event loop.
      */
     public void closeAfterMigration() {
         lifecycle.advance(Ownership.MOVED);
@@ -352,7 +364,7 @@ public final class ClientSession extends Endpoint {
         return lifecycle.phase() == Phase.RESTORING;
     }
 
-    // Resumption on a new stream (XEP-0198).
+    // The following methods support resumption on a new stream (XEP-0198).
 
     @Override
     public StreamManager management() {
@@ -385,9 +397,9 @@ public final class ClientSession extends Endpoint {
     }
 
     /**
-     * Returns whether the client appears to have read the first {@code count} stanzas, without asking it. With stream
-     * management, it must have acknowledged them; otherwise it must have sent something after {@code moment}. Runs on
-     * the session's event loop.
+     * Returns whether the client appears to have read the first {@code count} stanzas sent to it. With stream
+     * management, this is true if it has acknowledged them. Without it, this is true if the client has sent anything
+     * after {@code moment}. Runs on the session's event loop.
      */
     public boolean hasRead(int count, long moment) {
         return manager.isEnabled() ? manager.hasAcknowledged(count) : hasReceivedSince(moment);
@@ -404,19 +416,20 @@ public final class ClientSession extends Endpoint {
     }
 
     /**
-     * Records that another node has been asked to adopt the session. If the client resumes on this node before the
-     * adoption takes effect, its connection is then dropped without a {@code conflict} error, so that it can resume
-     * again.
+     * Records that another node has been asked to adopt the session. The client may resume on this node before the
+     * adoption takes effect. The adoption then drops its connection without a {@code conflict} error, so that it can
+     * resume once more.
      */
     public void markOffered() {
         offered = true;
     }
 
     /**
-     * Ends a session that no other node can continue, as soon as the client has acknowledged what it was sent. Called repeatedly until
-     * the session is over.
+     * Ends a session that no other node can continue, and redirects its client, once the client has acknowledged all
+     * stanzas sent to it. Called repeatedly until the session has ended.
      *
-     * @param overdue whether to stop waiting; unacknowledged stanzas are then rerouted by {@link StreamManager#releaseQueue}
+     * @param overdue whether to stop waiting; unacknowledged stanzas are then rerouted by
+     *     {@link StreamManager#releaseQueue}
      */
     public void redirectWhenDrained(Supplier<StreamError> redirect, boolean overdue) {
         onLoop(() -> {
@@ -487,7 +500,7 @@ public final class ClientSession extends Endpoint {
     @Override
     protected void onClosed() {
         if (isRestoring()) {
-            runLater(lifecycle::establish); // Ending the setup phase runs the tasks that wait for the replica.
+            runLater(lifecycle::establish); // Run the tasks that are waiting for the session to be restored.
         }
         if (lifecycle.ownership() == Ownership.MOVED) {
             sessions.unregister(this);
@@ -496,7 +509,8 @@ public final class ClientSession extends Endpoint {
             if (order == null) {
                 sessions.removeEnded(this);
             } else {
-                // The unavailable presence must not overtake the client's last stanzas.
+                // Removing the session sends its unavailable presence, so wait until the client's last stanzas have
+                // been routed.
                 order.whenIdle(() -> sessions.removeEnded(this));
             }
         }

@@ -16,7 +16,10 @@ public interface InboundCounter {
     /** Defers the acknowledgement of the stanza being handled until {@code written} has succeeded or failed. */
     void deferAckUntil(CompletionStage<?> written);
 
-    /** Returns whether a resumption on this node has acknowledged stanzas that are not committed yet. Thread-safe. */
+    /**
+     * Returns whether the handled count that was sent at a resumption on this node included stanzas that are not
+     * committed yet. The client will not resend those. Thread-safe.
+     */
     boolean hasAcknowledgedEarly();
 
     /**
@@ -25,6 +28,9 @@ public interface InboundCounter {
      */
     boolean hasRecentlyMigrated();
 
-    /** Returns whether the room message with this sequence number reached the log before the session moved here. */
+    /**
+     * Returns whether the client's room message with this sequence number was committed to the Raft log before the
+     * session moved to this node.
+     */
     boolean wasCommitted(int sequenceNumber);
 }

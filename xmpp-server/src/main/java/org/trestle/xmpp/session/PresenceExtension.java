@@ -8,7 +8,10 @@ import org.trestle.xmpp.stanza.Presence;
 public interface PresenceExtension {
     PresenceExtension NONE = new PresenceExtension() {};
 
-    /** Returns a client's broadcast or directed available presence as it is to be sent. Runs on the session's event loop. */
+    /**
+     * Returns the presence to send in place of a client's available presence, whether broadcast or directed. The
+     * default returns it unchanged. Runs on the session's event loop.
+     */
     default Presence outgoing(ClientSession session, Presence presence) {
         return presence;
     }

@@ -9,10 +9,10 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
- * Preserves stanza order (RFC 6120 10.1) for a session that has rebound a full JID from another node. Stanzas in flight
- * to the previous session are forwarded here, and may arrive after later stanzas that the same sender has sent
- * directly. Such overtaken stanzas must not be delivered. The guard is active for a limited time and a limited number
- * of senders. Confined to the session's event loop.
+ * Preserves stanza order (RFC 6120 10.1) for a new session that has replaced one with the same full JID on another
+ * node. Stanzas in flight to the previous session are forwarded here, and may arrive after later stanzas that the same
+ * sender has sent directly. Such overtaken stanzas must not be delivered. The guard is active for a limited time and a
+ * limited number of senders. Confined to the session's event loop.
  */
 final class RebindOrderGuard {
     /** The number of senders that are tracked. Reordering is not detected for further senders. */
@@ -32,9 +32,9 @@ final class RebindOrderGuard {
     }
 
     /**
-     * Returns whether a stanza has been overtaken. A stanza with more hops is older than one with fewer hops from the
-     * same sender. A message with a delay stamp, such as one rerouted from an ended session (XEP-0198), may arrive out of order. It is
-     * never overtaken, and it overtakes nothing, because it is older than its hop count suggests.
+     * Returns whether a later stanza from the same sender has already arrived. This is inferred from hop counts: a
+     * stanza that was forwarded more often was sent earlier. A message with a delay stamp, such as one rerouted from an
+     * ended session (XEP-0198), is exempt. It is allowed to arrive out of order, and its hop count is not recorded.
      *
      * @param hops the router's hop count, which is at most 1 for a stanza sent directly to this session
      */

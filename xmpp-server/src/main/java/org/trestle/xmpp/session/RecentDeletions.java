@@ -43,7 +43,10 @@ final class RecentDeletions {
         }
     }
 
-    /** Returns whether the account was deleted after {@link #count} returned {@code seen}; also true if that is no longer known. */
+    /**
+     * Returns whether the account was deleted after the moment at which {@link #count} returned {@code seen}. Also
+     * returns true if deletions from that period have already been forgotten.
+     */
     boolean isDeletedSince(String account, long seen) {
         if (count == seen) {
             return false;

@@ -18,7 +18,9 @@ import org.trestle.cluster.budget.Resource;
 import org.trestle.xmpp.policy.SessionCapacity;
 import org.trestle.xmpp.stanza.StanzaError;
 
-/** Limits the sessions of a node, and lets resumptions go ahead of new bindings. Thread-safe. */
+/**
+ * Limits the number of sessions on a node, and gives resumptions precedence over new resource bindings. Thread-safe.
+ */
 public final class SessionAdmission {
     private final SessionCapacity capacity;
     private final Budget sessions;
@@ -28,8 +30,8 @@ public final class SessionAdmission {
     private final Object lock = new Object();
 
     /**
-     * The new bindings that wait for their turn. Each belongs to a connection without a session, so the limit on such
-     * connections bounds this queue.
+     * The resource bindings that wait for a free slot. Each belongs to a connection that has no session yet, so the
+     * limit on such connections bounds this queue.
      */
     private final Queue<Runnable> waiting = new ArrayDeque<>();
 
@@ -60,8 +62,8 @@ public final class SessionAdmission {
     }
 
     /**
-     * Returns whether a session may move here from another node. The limit for a resumption is halfway between the
-     * session limit of its priority and that of the next higher priority.
+     * Returns whether there is room for a session that is being resumed from another node. Resumptions get a higher
+     * limit than new sessions: halfway between the limit for their own priority and that for the next higher priority.
      */
     public boolean admitsResumption(Priority priority) {
         Priority next = priority == Priority.ANONYMOUS ? Priority.ACCOUNT : Priority.RESERVED;
@@ -91,8 +93,8 @@ public final class SessionAdmission {
     }
 
     /**
-     * Starts a resumption, or a binding with reserved priority, without queuing. While it is in progress, it counts
-     * against the concurrency limit that ordinary bindings wait for.
+     * Starts a resumption, or a resource binding with reserved priority, immediately. It still occupies one of the
+     * concurrency slots for which ordinary bindings wait.
      */
     public <T> CompletionStage<T> startNow(Supplier<CompletionStage<T>> claim) {
         synchronized (lock) {
@@ -101,7 +103,10 @@ public final class SessionAdmission {
         return run(claim);
     }
 
-    /** Starts a new binding now if few bindings and resumptions are in progress, or else later on {@code loop}. */
+    /**
+     * Starts a resource binding now if the concurrency limit allows it. Otherwise queues it, and starts it on
+     * {@code loop} when a slot is free.
+     */
     public <T> CompletionStage<T> startOrEnqueue(Executor loop, Supplier<CompletionStage<T>> claim) {
         synchronized (lock) {
             if (inFlight >= capacity.concurrentClaims()) {

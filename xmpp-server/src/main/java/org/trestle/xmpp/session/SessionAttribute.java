@@ -19,7 +19,10 @@ public final class SessionAttribute<T> {
     public static final SessionAttribute<Long> ROSTER_VERSION =
             of("roster-version", -1L, Long::valueOf, String::valueOf);
 
-    /** Whether the message of the day was sent. The replica format has a dedicated field for it too. */
+    /**
+     * Whether the message of the day was sent to the session. It is declared here because the replica format has a
+     * dedicated field for it.
+     */
     public static final SessionAttribute<Boolean> MOTD_SENT = flag("motd-sent");
 
     /** Separates the name from the value in an encoded entry. The entry of a flag is its name alone. */
@@ -46,7 +49,10 @@ public final class SessionAttribute<T> {
         return new SessionAttribute<>(name, false, entry -> true, set -> name);
     }
 
-    /** Declares an attribute that is replicated as text. {@code parse} must accept the text of every other release. */
+    /**
+     * Declares an attribute that is replicated as text. {@code parse} must also accept the text that older and newer
+     * releases write.
+     */
     public static <T> SessionAttribute<T> of(
             String name, T defaultValue, Function<String, T> parse, Function<T, String> format) {
         return new SessionAttribute<>(

@@ -10,23 +10,32 @@ import org.jspecify.annotations.Nullable;
  * are marked as thread-safe.
  */
 public final class SessionLifecycle {
-    /** How far the session has been set up. A session starts in one of the first two phases and ends up in the third. */
+    /**
+     * How far the session has been set up. A session starts as {@code BINDING} or {@code RESTORING}, and then becomes
+     * {@code ESTABLISHED}.
+     */
     public enum Phase {
         /** The directory entry of a new session is being committed. */
         BINDING,
         /** The session is moving here from another node, and its replica has not been restored yet. */
         RESTORING,
-        /** The setup is over. If the directory entry is missing in this phase, something else has removed it. */
+        /**
+         * The session has been bound or restored. If its directory entry is missing in this phase, the entry has been
+         * removed and is not merely still being committed.
+         */
         ESTABLISHED
     }
 
-    /** Which node serves the session. The states are passed in this order and never in reverse. */
+    /**
+     * Whether this node still serves the session. A session only ever advances through these states in the order of
+     * their declaration.
+     */
     public enum Ownership {
         /** This node serves the session. */
         LOCAL,
         /**
-         * This node's epoch has ended. Nothing is committed, acknowledged or replicated, and the session can continue only
-         * through a move in the directory.
+         * This node has lost its quorum or was declared lost. Nothing is committed, acknowledged or replicated for the
+         * session, and it can continue only through a failover.
          */
         SUSPENDED,
         /** Another instance of the session has taken over its directory entry and its queued stanzas. */
@@ -63,7 +72,7 @@ public final class SessionLifecycle {
         return connection;
     }
 
-    /** Ends the setup, and runs the tasks that were waiting for the replica. */
+    /** Marks the session as established, and runs the tasks that were waiting for its state to be restored. */
     public void establish() {
         phase = Phase.ESTABLISHED;
         List<Runnable> tasks = afterRestore;
@@ -73,7 +82,10 @@ public final class SessionLifecycle {
         }
     }
 
-    /** Runs {@code task} as soon as the session is not waiting for its replica. */
+    /**
+     * Runs {@code task} now or, if the session's state is still being restored from another node, when that has
+     * finished.
+     */
     public void whenRestored(Runnable task) {
         if (phase != Phase.RESTORING) {
             task.run();
@@ -109,8 +121,8 @@ public final class SessionLifecycle {
     }
 
     /**
-     * Returns the connection state from {@link Connection#DISCONNECTING} to {@link Connection#ATTACHED} if dropping the
-     * connection did not detach the session.
+     * Resets the connection state to {@link Connection#ATTACHED} if it is still {@link Connection#DISCONNECTING}, that
+     * is, if dropping the connection did not detach the session.
      */
     void endDisconnect() {
         if (connection == Connection.DISCONNECTING) {

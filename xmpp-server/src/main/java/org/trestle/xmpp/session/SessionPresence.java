@@ -26,8 +26,8 @@ public final class SessionPresence {
     private static final long MAX_DIRECTED_BYTES = 512 * 1024;
 
     /**
-     * The heap that one directed presence address and its set entry occupy, without the address's text, which is stored
-     * in three forms.
+     * The heap overhead of one recipient of directed presence, in bytes. The text of the address is counted separately,
+     * because a JID stores it in three forms.
      */
     private static final int ADDRESS_BYTES = 200;
 
@@ -140,7 +140,8 @@ public final class SessionPresence {
         published = attributes;
         session.deferAckUntil(publish(sent, attributes)
                 .whenComplete((done, failed) -> session.onLoop(() -> {
-                    // Presence is state, so only the latest of several pending broadcasts is sent.
+                    // Each broadcast supersedes the previous one, so only the latest of several pending broadcasts is
+                    // sent.
                     if (pendingBroadcastSerial == number) {
                         pendingBroadcastSerial = 0;
                         if (failed == null) {
@@ -237,23 +238,32 @@ public final class SessionPresence {
         return sessions.publish(session, attributes);
     }
 
-    /** Returns the PEP interests that the session publishes in the directory. Unavailable presence clears them. */
+    /**
+     * Returns the session's encoded PEP notification filter, as published in the session directory. Unavailable
+     * presence clears it.
+     */
     public byte[] interests() {
         return Availability.interests(published);
     }
 
-    /** Replaces the PEP interests of an available session. The result completes when the directory has the change. */
+    /**
+     * Replaces the encoded PEP notification filter of an available session. The stage completes when the session
+     * directory has the change.
+     */
     public CompletionStage<Void> setInterests(byte[] interests) {
         byte[] attributes = Availability.withInterests(published, interests);
         if (Arrays.equals(attributes, published) && interests.length == 0) {
             return CompletableFuture.completedFuture(null);
         }
         published =
-                attributes; // Unchanged interests are written too, because the caller may be retrying a failed update.
+                attributes; // Publish the filter even if it is unchanged, because the caller may be retrying a failed update.
         return sessions.publish(session, attributes);
     }
 
-    /** Broadcasts a changed copy of the last presence, unless the session is unavailable or the copy is equal. */
+    /**
+     * Applies {@code change} to the last broadcast presence and broadcasts the result. Does nothing if the session is
+     * unavailable or the presence is unchanged.
+     */
     public void rebroadcast(UnaryOperator<Presence> change) {
         Presence changed = last == null ? null : change.apply(last);
         if (changed != null && !changed.equals(last)) {

@@ -11,7 +11,7 @@ public interface SessionReplication {
     /** Records a sender's sequence number and returns false if the stanza is a duplicate. */
     boolean isNew(String sequenceId, int sequenceNumber);
 
-    /** Records that the session has been given the stanzas of the replicated log up to this position. */
+    /** Records that the session has received all stanzas derived from the Raft log up to this position. */
     void advanceLogPosition(LogPosition position);
 
     /** Schedules the replication of the session's presence and attributes. */
@@ -21,9 +21,9 @@ public interface SessionReplication {
     void presenceReceived(boolean available, Jid sender, String senderSession);
 
     /**
-     * Stops replication and leaves the replica unchanged, because a record may have been lost and later records would
-     * then make the replica inconsistent. Stanzas that exist only on this node are kept until the node is serving
-     * again.
+     * Stops replication when this node stops serving, and leaves the replica on the standby as it is. A record may have
+     * been lost, so sending further records could corrupt the replica. Stanzas of which this node has the only copy are
+     * routed again once it is serving.
      */
     void suspend();
 

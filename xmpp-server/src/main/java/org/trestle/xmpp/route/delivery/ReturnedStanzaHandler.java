@@ -21,12 +21,12 @@ import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
- * Handles the stanzas that the bus returns because their destination node, or this node, was lost while they were in
- * flight. Most had not arrived, but the last ones may have.
+ * Handles the stanzas that the node bus returns to this node because their destination node, or this node, was lost
+ * while they were in flight. The most recent of them may have arrived nevertheless.
  *
  * <p>A message for an account is rerouted or stored, because a duplicate with the same ID is better than a loss. An IQ
- * request or an untracked stanza for a component is bounced instead: its sender can retry, and executing a request
- * twice is worse than reporting an unknown outcome.
+ * request is bounced instead: its sender can retry, and executing a request twice is worse than reporting an unknown
+ * outcome. So is a stanza for a component, unless {@code ComponentResendQueue} resends it.
  */
 public final class ReturnedStanzaHandler {
     private final Directory directory;
@@ -60,8 +60,8 @@ public final class ReturnedStanzaHandler {
     }
 
     /**
-     * Handles a frame that the bus has returned. Called on the event loop that sent the frames, in their original
-     * order.
+     * Handles a frame that the node bus has returned after the loss of a node. Called on the event loop that sent the
+     * frames, in their original order.
      */
     public void returned(NodeBus.ReturnedFrame returnedFrame) {
         if (!FrameCodec.isStanza(returnedFrame.frame())) {
@@ -99,11 +99,15 @@ public final class ReturnedStanzaHandler {
         }
     }
 
-    /** Returns the session to which the stanza was sent if it has survived its node, or else null. */
+    /**
+     * Returns the directory entry of the stanza's recipient if that session has outlived the loss of its node, because
+     * it is failing over or has moved. Otherwise returns null.
+     */
     private @Nullable Binding survivor(Jid to, Frame.RoutedStanza routed, NodeBus.ReturnedFrame returnedFrame) {
         String endpoint = routed.endpoint();
-        // Even an acknowledged stanza may need to be resent. The recipient's node may have lost the quorum together
-        // with this node, and the directory may not show that yet.
+        // Resend even an acknowledged stanza if it has a sequence number, by which the session can drop a duplicate.
+        // The recipient's node may have lost its quorum at the same time as this node, and the directory may not show
+        // that yet.
         boolean isInDoubt = returnedFrame.acknowledged() && routed.number() != 0;
         Binding now = currentSession(to, endpoint);
         return now != null
@@ -113,13 +117,15 @@ public final class ReturnedStanzaHandler {
                 : null;
     }
 
-    /** Resends a stanza to a surviving session, which filters duplicates by sequence number. */
+    /**
+     * Resends a stanza to a session that has outlived the loss of its node. The session filters duplicates by sequence
+     * number.
+     */
     private void resendToSurvivor(Binding session, Frame.RoutedStanza routed, NodeBus.ReturnedFrame returnedFrame) {
         Stanza stanza = routed.stanza();
         boolean isRepeatable = stanza instanceof Presence || (stanza instanceof Iq iq && !iq.isRequest());
         if (returnedFrame.acknowledged() && routed.number() == 0 && !isRepeatable) {
-            return; // The recipient could not detect a duplicate, and the stanza has most probably arrived, so it is
-            // not resent.
+            return; // Do not resend: the stanza has most probably arrived, and without a sequence number the recipient could not detect a duplicate.
         }
         Envelope rerouted = new Envelope(stanza, null, 1, routed.session(), routed.number());
         if (!delivery.deliverTo(session, routed.recipient(), rerouted)) {
@@ -166,8 +172,8 @@ public final class ReturnedStanzaHandler {
     }
 
     /**
-     * Detects consecutive copies of one message for several sessions of the lost node, so that only the first is
-     * rerouted.
+     * Returns whether the message equals the previously returned one. A message to several sessions of a lost node
+     * comes back once per session, and must be rerouted only once.
      */
     private boolean isRepeatedCopy(Message message, boolean copy) {
         Message before = previousCopy.getIfExists();
@@ -185,8 +191,8 @@ public final class ReturnedStanzaHandler {
     }
 
     /**
-     * Bounces a stanza whose outcome is unknown. A response is resent instead, because its recipient ignores a
-     * duplicate.
+     * Bounces a stanza that may or may not have been delivered. An IQ result or an error cannot be bounced and is
+     * resent instead; its recipient ignores a duplicate.
      */
     private void bounceOrResend(Stanza stanza) {
         if (stanza.isError() || (stanza instanceof Iq iq && !iq.isRequest())) {

@@ -112,7 +112,8 @@ public final class StanzaDispatcher {
     /** Delivers to a local endpoint on its event loop. Returns false if that loop has shut down. */
     public boolean deliverLocally(Endpoint endpoint, RecipientMode recipient, Envelope envelope) {
         boolean onLoop = endpoint.loop().inEventLoop();
-        // An archived message that is still queued for the endpoint may be an earlier one of the same sender.
+        // Deliver inline only if this cannot overtake a queued delivery. An archived message that is still queued for
+        // the endpoint may be an earlier message from the same sender.
         if (onLoop && !endpoint.congestion().queued().mustQueue()) {
             deliver(endpoint, recipient, envelope);
             return true;
@@ -205,8 +206,8 @@ public final class StanzaDispatcher {
                 : endpoint.deliver(
                         stanza, envelope.source(), recipient == RecipientMode.EACH, senderOf(envelope), envelope);
         if (delivery == Endpoint.Delivery.REFUSED && wasAvailable) {
-            // The sender's unavailable presence was refused, but the recipient still considers the sender available.
-            // The recipient therefore gets an unavailable presence without a payload.
+            // The unavailable presence did not fit into the recipient's queue. Deliver it without its payload, so that
+            // the recipient does not keep showing the sender as available.
             delivery = endpoint.deliver(
                     Presence.of(Presence.Type.UNAVAILABLE, stanza.from(), stanza.to()),
                     envelope.source(),
@@ -237,8 +238,8 @@ public final class StanzaDispatcher {
     }
 
     /**
-     * Closes the recipient's stream, because its queue has no room for a stanza that is not
-     * {@linkplain QueueAdmission#isRefusable refusable}.
+     * Closes the recipient's stream, because its queue is full and this stanza is of a kind that must not be refused;
+     * see {@link QueueAdmission#isRefusable}.
      */
     private void overrun(Endpoint endpoint, Envelope envelope) {
         skipped(endpoint, envelope);
@@ -254,7 +255,8 @@ public final class StanzaDispatcher {
     }
 
     /**
-     * Handles a stanza that its endpoint did not accept.
+     * Handles a stanza whose target session or connection is missing or closed. The stanza follows a session that has
+     * moved; otherwise it is rerouted, bounced or dropped.
      *
      * @param tried the local endpoint with that ID, if there was one
      */

@@ -23,9 +23,10 @@ import org.trestle.xmpp.session.FailoverRouting;
 import org.trestle.xmpp.stanza.Message;
 
 /**
- * The archived messages that this node has submitted for sessions of other nodes, until those nodes confirm that they
- * have applied them. If such a session ends with its node, its messages are routed again, to another session or to
- * offline storage. This is the counterpart of the frames that the bus returns on the direct path. Thread-safe.
+ * Retains the archived messages that this node has submitted to the Raft log for sessions on other nodes, until those
+ * nodes confirm that they have applied the log entries. If such a session is lost with its node, its messages are
+ * routed again, to another session or to offline storage. {@link ReturnedStanzaHandler} does the same for messages that
+ * are sent directly. Thread-safe.
  */
 final class UnappliedMessages implements Directory.Listener, AutoCloseable {
     private static final String SUBJECT = "applied-index";
@@ -51,7 +52,7 @@ final class UnappliedMessages implements Directory.Listener, AutoCloseable {
     private final Object lock = new Object();
     private final Map<String, SessionMessages> bySession = new HashMap<>();
 
-    /** The nodes for which a request for confirmation is scheduled or in flight. */
+    /** The nodes that are being polled for their applied log index. */
     private final Set<NodeId> polled = new HashSet<>();
 
     private long bytes;
@@ -126,7 +127,10 @@ final class UnappliedMessages implements Directory.Listener, AutoCloseable {
         }
     }
 
-    /** Forgets the messages of a session that has moved, because its state includes them. */
+    /**
+     * Discards the retained messages of a session that has moved to another node. The state that moves with the session
+     * already includes them.
+     */
     @Override
     public void moved(Binding before, Binding after) {
         remove(before);
@@ -135,7 +139,8 @@ final class UnappliedMessages implements Directory.Listener, AutoCloseable {
     @Override
     public void unbound(Binding binding, Directory.Cause cause) {
         SessionMessages session = remove(binding);
-        // A node that is still running reroutes the messages of its ended sessions itself.
+        // Reroute only if the session's node was lost. A running node reroutes the messages of its ended sessions
+        // itself.
         if (session != null && (binding.waiting() || cause == Directory.Cause.NODE_LOST)) {
             cluster.bus()
                     .loop()

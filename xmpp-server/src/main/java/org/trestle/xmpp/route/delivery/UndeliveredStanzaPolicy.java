@@ -44,8 +44,8 @@ public final class UndeliveredStanzaPolicy {
 
     /**
      * Returns whether another resource of the account has received the message, so that rerouting would show it twice.
-     * A message to the bare JID went to all resources with the highest priority, and a message to one resource was
-     * copied to those with carbons enabled.
+     * This can be so in two ways: a message to the bare JID goes to all resources with the highest priority, and
+     * resources with carbons enabled get a copy of a chat message.
      *
      * @param position see {@link org.trestle.xmpp.session.FailoverRouting#rerouteUnacknowledged}
      */
