@@ -4,8 +4,9 @@ import java.time.Duration;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
- * Wakes the client of a resumable session through another channel, such as a push notification. A session whose client can be
- * woken is called <em>sleeping</em> while it is detached. All methods run on the session's event loop.
+ * Wakes the client of a resumable session through another channel, such as a push notification. If such a session loses
+ * its connection, it is called <em>sleeping</em> until the client resumes it. All methods run on the session's event
+ * loop.
  */
 public interface SessionWakeup {
     /** Wakes no client. */
@@ -22,7 +23,10 @@ public interface SessionWakeup {
         public void sentWhileInactive(ClientSession session, Stanza stanza) {}
     };
 
-    /** Returns how long the session stays resumable while it is detached, or zero if its client cannot be woken. */
+    /**
+     * Returns how long the session stays resumable after it has lost its connection, or zero if its client cannot be
+     * woken.
+     */
     Duration sleepTimeout(ClientSession session);
 
     /** Reports a stanza that the client is not reading, because its connection is closed or does not respond. */

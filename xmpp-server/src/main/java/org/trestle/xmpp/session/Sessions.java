@@ -124,7 +124,10 @@ public final class Sessions implements AutoCloseable {
         return deletions.count();
     }
 
-    /** Returns whether the account may have been deleted after {@link #accountDeletions} returned {@code seen}. */
+    /**
+     * Returns whether the account may have been deleted after the moment at which {@link #accountDeletions} returned
+     * {@code seen}.
+     */
     public boolean isDeletedSince(BareJid account, long seen) {
         return deletions.isDeletedSince(account.toString(), seen);
     }
@@ -201,8 +204,8 @@ public final class Sessions implements AutoCloseable {
             if (endpoints.get(binding.session()) instanceof ClientSession session) {
                 session.close(StreamError.of(StreamError.Condition.NOT_AUTHORIZED, "this account was removed"));
             } else if (binding.waiting() && binding.node().equals(cluster.self())) {
-                // The session is waiting for takeover by this node. Its entry is removed, because otherwise it would be
-                // taken over later, and its queued stanzas would reach a new account with the same name.
+                // The deleted account's session awaits takeover by this node. Remove its directory entry, so that it is
+                // not taken over later and its queued stanzas cannot reach a new account with the same name.
                 unbind(BareJid.of(binding.account()).withResource(binding.resource()), binding.session());
             }
         }
@@ -213,16 +216,16 @@ public final class Sessions implements AutoCloseable {
             return;
         }
         if (session.isHalfClosed()) {
-            return; // The session has removed its own directory entry.
+            return; // The session is already closing and has removed the entry itself.
         }
         if (cause == Directory.Cause.CLOSED) {
-            // The session is still registered, so it did not remove the entry itself.
+            // The session is still registered, so an administrator has removed its directory entry.
             session.close(
                     StreamError.of(StreamError.Condition.POLICY_VIOLATION, "an administrator has ended this session"));
         } else if (cause == Directory.Cause.REPLACED) {
             context.meters().conflict();
-            // An infrastructure client that failed the liveness check may still be running, and would not reconnect
-            // after a conflict.
+            // Send reset instead of conflict to an infrastructure client, such as the Jitsi focus. It may still be
+            // running although it failed the liveness check, and it would not reconnect after a conflict.
             session.close(StreamError.of(
                     features.isInfrastructure(session.address().bareJid())
                             ? StreamError.Condition.RESET

@@ -10,22 +10,25 @@ import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.xml.Element;
 
-/** What the features contribute to a client's stream before its session exists. Called on any event loop. */
+/**
+ * The hooks through which the server's features take part in the negotiation of a client stream, before its session
+ * exists. Called on any event loop.
+ */
 public interface StreamFeatures {
 
     /** Returns the stream features (RFC 6120 4.3.2) to offer before or after authentication. */
     List<Element> offered(boolean authenticated);
 
     /**
-     * Returns whether this account belongs to a program that calls depend on, such as the Jitsi focus. Its sessions
-     * keep their resource as long as they respond, because such a program does not reconnect after a conflict. It may
-     * also send larger stanzas.
+     * Returns whether this account belongs to a program that calls depend on, such as the Jitsi focus. A new login
+     * cannot take the resource of such a session while its client still responds, because the program does not
+     * reconnect after a conflict. The account may also send larger stanzas.
      */
     boolean isInfrastructure(BareJid account);
 
     /**
-     * Returns whether a detached session of this account disturbs other users by appearing to be online. Such sessions
-     * can be resumed for at most a minute.
+     * Returns whether this account's sessions must not appear online for long after they have lost their connection,
+     * because that would disturb other users. Such sessions can be resumed for at most a minute.
      */
     boolean needsShortResumption(BareJid account);
 

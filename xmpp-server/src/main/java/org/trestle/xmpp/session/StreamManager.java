@@ -7,8 +7,9 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.StreamManagement;
 
 /**
- * The stream management (XEP-0198) of one session, as far as the session itself uses it. Every session has one, whether or not its
- * client has enabled the protocol. The sm package implements it. It is called on the session's event loop.
+ * The stream management (XEP-0198) operations that a client session calls. Every session has an instance, whether or
+ * not its client has enabled the protocol. The {@code sm} package implements it. It is called on the session's event
+ * loop.
  */
 public interface StreamManager extends StreamManagement {
     InboundCounter inbound();
@@ -18,7 +19,10 @@ public interface StreamManager extends StreamManagement {
     /** Returns whether the session can outlive its connection. Thread-safe. */
     boolean isResumable();
 
-    /** Returns whether the session is detached with the long timeout of a {@link SessionWakeup}. Thread-safe. */
+    /**
+     * Returns whether the session has lost its connection and is being kept for an extended time, because a
+     * {@link SessionWakeup} such as a push notification can wake its client. Thread-safe.
+     */
     boolean isSleeping();
 
     /**
@@ -35,7 +39,7 @@ public interface StreamManager extends StreamManagement {
     /** Returns whether the client has acknowledged at least {@code count} stanzas. */
     boolean hasAcknowledged(int count);
 
-    /** Returns whether the unacknowledged stanzas have reached one of the limits. */
+    /** Returns whether the unacknowledged stanzas have reached the limit on their number or their total size. */
     boolean isQueueFull();
 
     /** Requests an acknowledgement from the client. */

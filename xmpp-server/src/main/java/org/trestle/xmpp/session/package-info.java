@@ -1,7 +1,8 @@
 /**
  * Client sessions: their lifecycle, presence and attributes, and which {@code from} addresses a client may use. This
- * package defines the interfaces through which a session uses stream management and replication, and imports neither
- * of them. It imports endpoint, policy and stream, and never route or a feature.
+ * package defines the interfaces through which a session uses stream management and replication, and imports neither of
+ * their implementations. It imports the {@code endpoint}, {@code policy} and {@code stream} packages, and never
+ * {@code route} or a feature.
  */
 @NullMarked
 package org.trestle.xmpp.session;

@@ -21,14 +21,17 @@ import org.trestle.xmpp.session.InboundCounter;
  * <p>Counts are unsigned 32-bit integers that wrap around. Confined to the session's event loop.
  */
 public final class InboundAckTracker implements InboundCounter {
-    /** How long a client waits for a full acknowledgement before it gets a partial one. */
+    /**
+     * How long an acknowledgement request may wait for all stanzas to become safe from a node failure. After that, the
+     * client is sent the lower count that is already safe.
+     */
     private static final Duration PARTIAL_ACK_DELAY = Duration.ofSeconds(3);
     /** The limit of pending acknowledgement requests. Beyond it the oldest is dropped. */
     private static final int MAX_PENDING_REQUESTS = 64;
 
     /**
-     * {@link #committed} is reset once the client's sequence number exceeds it by this much, which is long before
-     * sequence numbers wrap around.
+     * {@link #committed} is cleared once the client has sent this many further stanzas. The client cannot be resending
+     * such an old stanza, and the stale value would be misread after the sequence numbers wrap around.
      */
     private static final int MAX_RESENT_STANZAS = 1 << 20;
 
@@ -50,7 +53,10 @@ public final class InboundAckTracker implements InboundCounter {
         /** Runs {@code task} when the other nodes have acknowledged everything that this node has sent so far. */
         void afterBarrier(Runnable task);
 
-        /** Schedules the replication of {@link InboundAckTracker#delivered()}. */
+        /**
+         * Schedules the replication of the count of safely delivered stanzas, {@link InboundAckTracker#delivered()}, to
+         * the standby node.
+         */
         void deliveredCountChanged();
     }
 
@@ -68,16 +74,20 @@ public final class InboundAckTracker implements InboundCounter {
     /** The number of stanzas received before stream management was enabled. */
     private int uncounted;
     /**
-     * The number of stanzas that their recipients' nodes or the log have received. This count is replicated to the
-     * standby.
+     * The number of inbound stanzas that have reached their recipients' nodes or have been committed to the Raft log.
+     * This count is replicated to the standby.
      */
     private int delivered;
-    /** The count that the standby has acknowledged, and that the client may therefore be sent. */
+    /**
+     * The highest handled count that the standby node has acknowledged. Only this count may be reported to the client.
+     */
     private int safe;
 
     private boolean barrierInProgress;
 
-    /** Whether a resumption on this node has acknowledged stanzas that are not committed yet. */
+    /**
+     * Whether the handled count that was sent at a resumption on this node included stanzas that are not committed yet.
+     */
     private volatile boolean acknowledgedEarly;
 
     /** The sequence number of the last room message that was committed before the session moved here; 0 if there is none. */
@@ -133,8 +143,9 @@ public final class InboundAckTracker implements InboundCounter {
     }
 
     /**
-     * Passes the number of stanzas received so far to {@code answer}, once those stanzas would survive a failure of
-     * this node. If that takes long, {@code answer} is first called with lower counts for which this already holds.
+     * Calls {@code answer} with the number of stanzas received so far, once all of them would survive a failure of this
+     * node. If that takes long, {@code answer} is called earlier too, with the lower count of the stanzas that are
+     * already safe.
      */
     void whenSafe(IntConsumer answer) {
         if (requests.isEmpty()) {
@@ -155,9 +166,9 @@ public final class InboundAckTracker implements InboundCounter {
     }
 
     /**
-     * Answers an acknowledgement request that has waited too long with the number of stanzas that would already survive
-     * a failure of this node, because a client that gets no answer considers its connection dead. Called about once a
-     * second.
+     * Sends a partial acknowledgement if the client's request has waited too long, because a client that gets no answer
+     * considers its connection dead. The partial count covers the stanzas that would already survive a failure of this
+     * node. Called about once a second.
      */
     void sendPartialAckIfOverdue() {
         Request last = requests.peekLast();
@@ -168,9 +179,9 @@ public final class InboundAckTracker implements InboundCounter {
     }
 
     /**
-     * Raises the count that may be reported to the client until it covers all received stanzas, by waiting repeatedly
-     * for the other nodes' acknowledgements. Each round confirms that the recipients' nodes have the stanzas handled
-     * before the round, and that the standby has the count replicated before the round.
+     * Raises the handled count that may be reported to the client, until it covers all received stanzas. This works in
+     * rounds, each of which waits for the other nodes' acknowledgements. A round confirms two things: that the
+     * recipients' nodes have the stanzas handled before it, and that the standby has the count replicated before it.
      */
     private void advanceSafeCount() {
         if (barrierInProgress || safe == received - uncounted) {
@@ -182,8 +193,7 @@ public final class InboundAckTracker implements InboundCounter {
         pendingCommits.whenSettled(() -> host.afterBarrier(() -> {
             barrierInProgress = false;
             if (host.isSuperseded()) {
-                return; // Commits may have failed without an error to the client, so the client must resend those
-                // stanzas.
+                return; // Acknowledge nothing: commits may have failed silently, so the client must resend these stanzas.
             }
             boolean withoutReplica = !host.isReplicated() || !host.hasStandby();
             raiseCounts(withoutReplica ? count : replicatedCount, count);
@@ -240,7 +250,10 @@ public final class InboundAckTracker implements InboundCounter {
         return acknowledgedEarly;
     }
 
-    /** Restarts the time in which duplicates are expected, because the client of an adopted session has only now resumed. */
+    /**
+     * Restarts the period in which resent stanzas are expected. Called when the client resumes a session that this node
+     * had adopted earlier without a connection.
+     */
     void restartResendWindow() {
         resendWindowStartNanos = host.nanos();
     }

@@ -11,15 +11,19 @@ import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.xml.Element;
 
-/** Finds the queued stanzas that a sleeping client will not need when it resumes: chat states, and presence that is out of date. */
+/**
+ * Finds the stanzas in the queue of a disconnected session that its client will not need when it resumes: chat states,
+ * and presence that is out of date.
+ */
 final class QueueCompaction {
     private static final String MUC_USER = "http://jabber.org/protocol/muc#user";
 
     private QueueCompaction() {}
 
     /**
-     * Returns the obsolete stanzas among the last {@code count} of a queue. Bit 0 stands for the newest stanza. A presence that
-     * precedes a message of its sender is kept, because it can carry the real address of a room occupant.
+     * Returns which of the last {@code count} stanzas of a queue are obsolete, as a bit set in which bit 0 is the
+     * newest stanza. A presence is kept if a message from the same sender follows it, because it can carry the real JID
+     * of a room occupant.
      */
     static BitSet obsolete(List<UnacknowledgedQueue.SentStanza> queue, int count) {
         BitSet obsolete = new BitSet();
@@ -45,7 +49,10 @@ final class QueueCompaction {
                 && ChatStates.hasNoOtherContent(children);
     }
 
-    /** Status codes of a room report events, such as a new nickname or a removal, which a later presence does not replace. */
+    /**
+     * Returns whether the stanza is available or unavailable presence without MUC status codes. Status codes report
+     * events, such as a nickname change or a removal, so a later presence does not make them obsolete.
+     */
     private static boolean isPlainAvailability(Stanza stanza) {
         if (!(stanza instanceof Presence presence)
                 || (presence.type() != Presence.Type.AVAILABLE && presence.type() != Presence.Type.UNAVAILABLE)) {

@@ -37,10 +37,16 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
 
     private static final int ACK_REQUEST_BYTES = 64 * 1024;
 
-    /** A client that leaves an acknowledgement request unanswered for this long is woken, long before it is disconnected. */
+    /**
+     * If a client leaves an acknowledgement request unanswered for this long, the {@link SessionWakeup} is notified,
+     * for example to send a push notification. This is much shorter than the timeout that disconnects the client.
+     */
     private static final Duration WAKE_AFTER_SILENCE = Duration.ofSeconds(5);
 
-    /** Queued stanzas that are older than this have already been reported to the {@link SessionWakeup}, perhaps on another node. */
+    /**
+     * Only queued stanzas younger than this are reported to the {@link SessionWakeup} when a client stops reading.
+     * Older ones have already been reported, perhaps by another node.
+     */
     private static final Duration WAKE_MAX_AGE = Duration.ofMinutes(1);
 
     private enum Mode {
@@ -276,8 +282,8 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
         if (!unacknowledged.acknowledge(count)) {
             return tooHigh(count);
         }
-        // A client's count can include stanzas that are still withheld until the standby acknowledges them. The
-        // acknowledgement has just released their memory from the budget, so they must be sent now.
+        // The client's count may cover stanzas that are still withheld for the standby's acknowledgement. They have
+        // just left the unacknowledged queue and no longer count against the memory budget, so send them now.
         replication.releaseWithheld(unacknowledged.size());
         ackRequested = false;
         silent = false;
@@ -287,7 +293,7 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
         return null;
     }
 
-    // Replication and migration between nodes.
+    // The following methods support replication and migration between nodes.
 
     /** Enables stream management for a migrated session whose counts and queue have been restored. */
     public void enableRestored(Duration resumptionTimeout, boolean clientConnected) {
@@ -303,9 +309,10 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
     }
 
     /**
-     * Returns the URL query parameters that a session has after it resumes on another stream. A session that has a
-     * token keeps its own parameters. A session without one, for example because its replica came from a node of an
-     * earlier release, takes the new stream's parameters if they include a token or if its own name no room.
+     * Chooses between the URL query parameters of a session and those of the new stream on which it resumes. If the
+     * session has a token, it keeps its parameters. It may lack one, for example if its replica came from a node of an
+     * earlier release. The stream's parameters are then used if they include a token, or if the session's parameters
+     * have no room name.
      */
     public static WebQuery resumedQuery(WebQuery ofSession, WebQuery ofStream) {
         boolean adopt = ofSession.token().isEmpty()
@@ -347,7 +354,11 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
         session.onDisconnected();
     }
 
-    /** Returns how long the detached session waits for its client. A client that asked for a short timeout keeps it. */
+    /**
+     * Puts the session to sleep if its client can be woken, for example by a push notification, and returns how long it
+     * stays resumable. A session whose resumption timeout is shorter than the server's maximum keeps that timeout and
+     * does not sleep.
+     */
     private Duration startSleepIfWakeable() {
         Duration sleepTimeout = shared.wakeup().sleepTimeout(session);
         if (sleepTimeout.compareTo(timeout) <= 0 || timeout.compareTo(limits.resumption()) < 0) {
@@ -402,8 +413,9 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
     }
 
     /**
-     * Resends the unacknowledged stanzas. They are queued until the response to {@code <resume/>} has been sent. An
-     * acknowledgement request is not queued and would overtake that response, so none is sent meanwhile.
+     * Resends the unacknowledged stanzas. The stream queues them until the response to {@code <resume/>} has been sent.
+     * No acknowledgement is requested meanwhile, because the request would bypass that queue and arrive before the
+     * response.
      */
     private void resend() {
         replication.discardWithheld();
@@ -451,7 +463,7 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
         }
     }
 
-    // The view that the inbound tracker has of the session.
+    // The following methods implement InboundAckTracker.Host.
 
     @Override
     public void execute(Runnable task) {

@@ -43,7 +43,7 @@ public final class ResumeHandler implements SessionResumer {
     public CompletionStage<ResumeResult> resume(XmppStream stream, BareJid account, String resumptionId, int handled) {
         String id = ResumptionIds.sessionId(resumptionId);
         if (remote.isIncoming(id)) {
-            // An earlier attempt is still in progress. The retry returns from the timer's thread to the stream's event
+            // The session is still moving here for an earlier resumption attempt. Retry shortly, on the stream's event
             // loop.
             CompletableFuture<Void> delay = new CompletableFuture<>();
             sessions.context().timers().after(RETRY_DELAY, () -> delay.complete(null));
@@ -67,7 +67,8 @@ public final class ResumeHandler implements SessionResumer {
                     : CompletableFuture.completedFuture(new ResumeResult.NotNow());
         }
         if (local != null && binding != null) {
-            // The log entry that ends this node's epoch has not been applied yet.
+            // This node has stopped serving the session, but has not yet applied the log entry that starts its
+            // failover. The client must retry.
             return CompletableFuture.completedFuture(new ResumeResult.NotNow());
         }
         sessions.context().meters().resumptionRefused();

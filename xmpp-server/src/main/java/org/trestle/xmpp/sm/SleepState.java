@@ -7,11 +7,15 @@ import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.SessionAttribute;
 
 /**
- * The state of a detached session whose client can be woken. Such a session waits for days, so its queue is compacted as it grows.
- * Confined to the session's event loop.
+ * The state of a session that has lost its connection, but whose client can be woken, for example by a push
+ * notification. Such a session stays resumable for days, so its queue is compacted as it grows. Confined to the
+ * session's event loop.
  */
 final class SleepState {
-    /** When the session was detached, in seconds since the epoch. It is replicated, so that a move does not restart the timeout. */
+    /**
+     * When the session lost its connection, in Unix seconds. It is replicated, so that a move to another node does not
+     * restart the timeout.
+     */
     private static final SessionAttribute<Long> SINCE =
             SessionAttribute.of("sleeping-since", -1L, Long::valueOf, String::valueOf);
 
@@ -20,7 +24,10 @@ final class SleepState {
 
     private final ResumableStream stream;
 
-    /** The client may have received this many stanzas at the head of the queue, so they must keep their sequence numbers. */
+    /**
+     * The number of stanzas that were queued when the connection was lost. The client may have received them, so
+     * compaction must not remove them, which would shift the XEP-0198 count.
+     */
     private final int possiblyReceived;
 
     private int sizeAfterCompaction;
@@ -48,7 +55,10 @@ final class SleepState {
         }
     }
 
-    /** Compacts the queue if enough has been added. A full queue is compacted sooner, because the session would otherwise end. */
+    /**
+     * Removes obsolete stanzas from the queue if it has grown enough since the last compaction. A full queue is
+     * compacted sooner, because the session ends if it stays full.
+     */
     void queueGrew() {
         UnacknowledgedQueue queue = stream.unacknowledged();
         int growth = queue.size() - sizeAfterCompaction;

@@ -9,8 +9,8 @@ import org.trestle.xmpp.session.SessionReplication;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
- * The replication of one session, as far as stream management uses it. The replication package implements it. It is called on the
- * session's event loop.
+ * The replication operations that stream management calls for one session. The {@code replication} package implements
+ * this interface. It is called on the session's event loop.
  */
 public interface StreamReplication extends SessionReplication {
     /** Starts replication with a full snapshot. If there is no standby yet, the snapshot is sent when one is assigned. */
@@ -25,7 +25,10 @@ public interface StreamReplication extends SessionReplication {
     /** Replicates an outbound stanza that has been added to the unacknowledged queue. */
     void replicate(UnacknowledgedQueue.SentStanza sent, @Nullable StanzaSource source, StanzaOrigin origin);
 
-    /** Replicates the removal of stanzas from the unacknowledged queue. Bit 0 stands for the newest stanza. */
+    /**
+     * Replicates the removal of unsent stanzas from the unacknowledged queue. {@code ages} marks the removed stanzas,
+     * with bit 0 for the newest stanza in the queue.
+     */
     void removeUnsent(BitSet ages);
 
     /** Schedules the replication of the handled and acknowledged counts. */
@@ -40,7 +43,10 @@ public interface StreamReplication extends SessionReplication {
     /** Sends the oldest withheld stanzas without waiting for the standby, until at most {@code remaining} are left. */
     void releaseWithheld(int remaining);
 
-    /** Discards the withheld stanzas, because their stream has closed. They remain in the unacknowledged queue. */
+    /**
+     * Forgets the stanzas that were waiting for the standby's acknowledgement before being sent, because their stream
+     * has closed. They remain in the unacknowledged queue.
+     */
     void discardWithheld();
 
     /** Keeps an outbound stanza of a migrating session until its replica has been restored. */
@@ -49,6 +55,9 @@ public interface StreamReplication extends SessionReplication {
     /** Removes and returns the stanzas that {@link #bufferUntilRestored} has kept, because the session has closed. */
     List<UnacknowledgedQueue.SentStanza> drainBuffered();
 
-    /** Adapts replication to the memory that is available. It is called about once a second. */
+    /**
+     * Restarts replication that was paused for lack of memory, and trims the duplicate filter under memory pressure.
+     * Called about once a second.
+     */
     void tick();
 }

@@ -10,8 +10,9 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
- * The outbound stanzas that a client has not acknowledged (XEP-0198 4), oldest first. It holds only values and is
- * changed only here, so that a replica can mirror it. Counts are unsigned 32-bit integers that wrap around.
+ * The outbound stanzas that a client has not acknowledged (XEP-0198 4), oldest first. Its entries are plain values and
+ * all changes go through this class, so that the standby's replica can mirror the queue. Counts are unsigned 32-bit
+ * integers that wrap around.
  */
 public final class UnacknowledgedQueue {
 
@@ -24,8 +25,8 @@ public final class UnacknowledgedQueue {
      */
     public record SentStanza(Stanza stanza, boolean copy, Instant at, long position) {
         /**
-         * Wraps a stanza that the standby derived from the replicated log, and that the session's node had not reported
-         * as sent when it failed.
+         * Wraps a stanza that the standby node derived from the Raft log for this session. The session's own node
+         * failed before it reported the stanza as sent.
          */
         public static SentStanza fromLog(Stanza stanza, boolean copy) {
             return new SentStanza(stanza, copy, Instant.EPOCH, 0);
@@ -73,7 +74,10 @@ public final class UnacknowledgedQueue {
         return true;
     }
 
-    /** Removes stanzas that were never written to a connection. Bit 0 stands for the newest stanza. */
+    /**
+     * Removes stanzas that were never written to a connection. {@code ages} marks them, with bit 0 for the newest
+     * stanza in the queue.
+     */
     void removeUnsent(BitSet ages) {
         for (int age = queue.size() - 1; age >= 0; age--) {
             SentStanza sent = queue.remove();

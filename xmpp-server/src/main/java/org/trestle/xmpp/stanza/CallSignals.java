@@ -17,7 +17,10 @@ public final class CallSignals {
         return namespace.startsWith(NAMESPACE_PREFIX);
     }
 
-    /** Returns whether the message has a call element as a child. Other messages are rarely parsed. */
+    /**
+     * Returns whether the message has a XEP-0353 element as a child. A quick scan of the element names avoids parsing
+     * most other messages.
+     */
     public static boolean isIn(Message message) {
         return CANDIDATES.isIn(message.content())
                 && message.children().stream().anyMatch(child -> isNamespace(child.namespace()));

@@ -17,7 +17,10 @@ public final class ChatStates {
 
     private ChatStates() {}
 
-    /** Whether a message has no other content. This is also true for an empty message. */
+    /**
+     * Returns whether a message's children are only chat states and metadata, such as stanza IDs, hints, delay stamps
+     * or a thread. This is also true for an empty message.
+     */
     public static boolean hasNoOtherContent(Iterable<Element> content) {
         for (Element child : content) {
             if (!TRANSIENT_NAMESPACES.contains(child.namespace())

@@ -6,8 +6,9 @@ import java.util.function.Predicate;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * Finds or removes elements at any depth of a stanza. The condition sees the parsed form, so prefixes, character
- * references and CDATA sections make no difference. Content without an element of one of the names is not parsed.
+ * Finds or removes elements at any depth of a stanza. The condition is applied to parsed elements, so prefixes,
+ * character references and CDATA sections make no difference. The content is parsed only if a quick scan finds one of
+ * the names.
  *
  * @param names the local names of the elements that can match, in ASCII
  * @param condition decides whether an element with one of these names matches
@@ -34,7 +35,11 @@ public record ElementFilter(List<String> names, Predicate<Element> condition) {
         return Payload.of(kept.toByteArray());
     }
 
-    /** Walks the tree and the tags in step, and returns the offset up to which {@code xml} has been handled. */
+    /**
+     * Copies the bytes that precede each matching element to {@code kept}, and skips the element. It walks the parsed
+     * elements and the raw tags in parallel. Returns the offset in {@code xml} up to which bytes have been copied or
+     * skipped.
+     */
     private int copyUnmatched(
             List<Element> elements, TagScanner tags, byte[] xml, int from, ByteArrayOutputStream kept) {
         int copied = from;
@@ -44,7 +49,7 @@ public record ElementFilter(List<String> names, Predicate<Element> condition) {
                 int start = tags.tagStart();
                 kept.write(xml, copied, start - copied);
                 if (start > 0 && xml[start - 1] == ']') {
-                    kept.write(' '); // Joining the surrounding text must not form "]]>".
+                    kept.write(' '); // Keep the text around the removed element from forming "]]>".
                 }
                 copied = tags.skipElement();
             } else {

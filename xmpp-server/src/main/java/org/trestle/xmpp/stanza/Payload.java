@@ -23,7 +23,10 @@ public final class Payload {
 
     private final byte[] bytes;
 
-    /** The reference is weak because a tree can take twenty times as much as its bytes, and queues account only for the bytes. */
+    /**
+     * Caches the parsed child elements. The reference is weak because the parsed tree can be twenty times as large as
+     * the bytes, and the memory limits of queues count only the bytes.
+     */
     private volatile @Nullable WeakReference<List<Element>> elements;
 
     @SuppressWarnings("UnusedVariable") // The field is accessed through the HOLDERS updater.
@@ -97,7 +100,10 @@ public final class Payload {
         return HOLDERS.decrementAndGet(this) == 0;
     }
 
-    /** Returns the first child element of this name, or null. Content without such a local name is not parsed. */
+    /**
+     * Returns the first child element with this name and namespace, or null. The content is parsed only if a quick scan
+     * finds the local name.
+     */
     public @Nullable Element child(String name, String namespace) {
         if (!hasTag(name)) {
             return null;
@@ -111,8 +117,8 @@ public final class Payload {
     }
 
     /**
-     * Returns whether there is a child element with this name and namespace. No parsing is needed if it is in
-     * {@code jabber:client} and the payload starts with its tag, without a prefix or attributes.
+     * Returns whether there is a child element with this name and namespace. As a fast path, a {@code jabber:client}
+     * child is recognized without parsing if the payload starts with its plain tag, such as {@code <body>}.
      */
     public boolean hasChild(String name, String namespace) {
         TagScanner first = new TagScanner(bytes);

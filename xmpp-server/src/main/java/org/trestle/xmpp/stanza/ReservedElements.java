@@ -43,7 +43,10 @@ public final class ReservedElements {
 
     private ReservedElements() {}
 
-    /** Matches the account's own stanza IDs (XEP-0359), its server's delay stamps (XEP-0203) and carbons (XEP-0280). */
+    /**
+     * Returns a filter for the elements that only the account's server may add: stanza IDs by this account (XEP-0359),
+     * delay stamps from its server (XEP-0203), and carbon wrappers (XEP-0280).
+     */
     public static ElementFilter ofAccount(Jid account) {
         return new ElementFilter(
                 ACCOUNT_NAMES,

@@ -9,9 +9,12 @@ package org.trestle.xmpp.stanza;
  */
 record SerializedMessage(Message message, byte[] prefix, byte[] suffix) {
 
-    /** Whether a stanza with the same payload differs from this message only in its recipient. */
+    /**
+     * Returns whether {@code stanza} can reuse these serialized bytes, because it differs from the message only in its
+     * recipient. The caller must already know that the payload is the same.
+     */
     @SuppressWarnings(
-            "ReferenceEquality") // A stanza whose fields are equal but not identical is simply serialized again.
+            "ReferenceEquality") // Comparing references suffices: on a mismatch, the stanza is simply serialized again.
     boolean matches(Stanza stanza) {
         return stanza instanceof Message other
                 && other.type() == message.type()

@@ -6,10 +6,10 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.jid.Jid;
 
 /**
- * The binary encoding of stanzas between nodes. It consists of a byte for kind and type, a byte of flags for the
- * presence of ID, language and addresses, those strings, and the payload up to the end. Numbers are varints with the
- * lowest 7 bits first, and strings are prefixed with their length. Malformed input causes an
- * {@link IllegalArgumentException} or an {@link IndexOutOfBoundsException}.
+ * The binary encoding of stanzas between nodes. It consists of one byte for the stanza's kind and type, one byte of
+ * flags that show which of ID, language, {@code to} and {@code from} follow, these strings, and finally the payload.
+ * Numbers are varints with the lowest 7 bits first, and strings are prefixed with their length. Malformed input causes
+ * an {@link IllegalArgumentException} or an {@link IndexOutOfBoundsException}.
  */
 // The ordinals of the types are part of the encoding, so reordering them breaks compatibility with other releases.
 @SuppressWarnings("EnumOrdinal")
@@ -46,7 +46,7 @@ public final class StanzaCodec {
         }
     }
 
-    /** Reads to the end of {@code in}. */
+    /** Decodes a stanza from all remaining bytes of {@code in}. */
     public static Stanza read(ByteBuf in) {
         int kindAndType = in.readByte();
         int flags = in.readByte();

@@ -3,17 +3,26 @@ package org.trestle.xmpp.stanza;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.jid.Jid;
 
-/** Estimates the heap that a stanza takes in a queue. The peer controls its attributes as well as its payload. */
+/**
+ * Estimates the heap that a stanza takes in a queue. Long attributes are counted as well as the payload, because the
+ * peer controls the size of both.
+ */
 final class StanzaFootprint {
     /** The fixed overhead: the stanza object, its payload object, a short ID, and the queue's entry. */
     private static final int OVERHEAD_BYTES = 256;
 
     private static final int SHORT_TEXT_CHARS = 40;
 
-    /** An address of up to this length is nearly always shared with its session or with the cache of parsed addresses. */
+    /**
+     * An address of up to this length is not counted, because its object is nearly always shared with a session or with
+     * the cache of parsed JIDs.
+     */
     private static final int SHARED_JID_CHARS = 128;
 
-    /** An address keeps its parts, its bare and full texts and its encoded form, with up to two bytes per character. */
+    /**
+     * The estimated heap per character of a JID. A JID object stores its parts, its bare and full strings and its
+     * encoded form, with up to two bytes per character.
+     */
     private static final int JID_BYTES_PER_CHAR = 6;
 
     private StanzaFootprint() {}

@@ -131,8 +131,9 @@ public final class StanzaReader {
     }
 
     /**
-     * Returns the original bytes, unless the stanza has a prefix and a different default namespace (RFC 6120 4.8.4).
-     * Such content is serialized again, because it would change its meaning on another stream.
+     * Returns the stanza's content, normally as its original bytes. If the stanza element uses a prefix and the default
+     * namespace differs from its own (RFC 6120 4.8.4), the content is serialized again. The original bytes would have a
+     * different meaning on another stream.
      */
     private static Payload payload(Token.Child child) {
         String content = child.tag().namespace();

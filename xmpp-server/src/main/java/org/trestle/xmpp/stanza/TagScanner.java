@@ -1,8 +1,9 @@
 package org.trestle.xmpp.stanza;
 
 /**
- * Finds the tags of well-formed content without building a tree. XML has no way to escape an element name, so the local
- * names are exactly those that a parser reports. Namespaces can be spelled in many ways, and only the parser resolves them.
+ * Finds the tags of well-formed content without building a tree. The local names that it finds are exactly those that a
+ * parser would report, because XML has no way to escape an element name. It does not resolve namespaces; that requires
+ * the parser.
  */
 final class TagScanner {
     private final byte[] xml;

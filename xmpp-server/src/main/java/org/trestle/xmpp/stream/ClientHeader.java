@@ -64,8 +64,8 @@ public record ClientHeader(
     }
 
     /**
-     * Returns whether the client supports XMPP 1.0. A higher version is answered with 1.0, and a missing version means
-     * one before 1.0 (RFC 6120 4.7.5).
+     * Returns whether the header's version is 1.0 or higher. The server answers a higher version with 1.0. A missing
+     * version stands for a client that predates XMPP 1.0 (RFC 6120 4.7.5).
      */
     private static boolean isVersion1(@Nullable String version) {
         if (version == null) {

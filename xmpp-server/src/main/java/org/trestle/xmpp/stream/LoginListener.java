@@ -5,7 +5,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Records successful and refused logins for the operator. It is called on event loops and must not block. It must take
- * the same time for every cause, because the response to the peer waits for it.
+ * the same time for every cause of a refusal, because the response to the peer waits for it and its timing would reveal
+ * the cause.
  */
 public interface LoginListener {
 
@@ -27,7 +28,10 @@ public interface LoginListener {
      */
     void refused(InetSocketAddress peer, @Nullable String address, String cause, String description);
 
-    /** Returns the listener for the component port, which shares some refusal causes with the client port. */
+    /**
+     * Returns the listener to use for logins on the component port. Some refusal causes occur on both ports, so the
+     * cause alone does not identify the port.
+     */
     default LoginListener ofComponents() {
         return this;
     }

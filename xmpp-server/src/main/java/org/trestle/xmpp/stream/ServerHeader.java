@@ -20,7 +20,10 @@ public record ServerHeader(
         return new ServerHeader(Namespaces.CLIENT, id, from, to, true);
     }
 
-    /** Creates the header for a component, which chooses the namespace (XEP-0114 3). */
+    /**
+     * Creates the header for a component stream (XEP-0114 3). {@code content} is the namespace that the component has
+     * used in its own header.
+     */
     public static ServerHeader toComponent(String id, @Nullable String from, String content) {
         return new ServerHeader(content, id, from, null, false);
     }

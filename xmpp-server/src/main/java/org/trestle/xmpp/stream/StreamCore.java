@@ -21,8 +21,8 @@ import org.trestle.xmpp.xml.Token;
 
 /**
  * The transport-independent part of a stream: its timeouts, its stanzas in both directions, and its closing (RFC 6120
- * 4.4, 4.9.1). The {@link Protocol} negotiates the stream. Internal errors are caught here at the latest, so that they
- * close only one stream.
+ * 4.4, 4.9.1). The {@link Protocol} negotiates the stream. Any internal error that is not handled earlier is caught
+ * here, so that it closes only this stream.
  */
 public final class StreamCore implements XmppStream {
     private static final Logger LOG = LoggerFactory.getLogger(StreamCore.class);
@@ -56,7 +56,7 @@ public final class StreamCore implements XmppStream {
         this.protocol = protocol.apply(this);
     }
 
-    // Events from the transport.
+    // The following methods are called by the transport.
 
     /** Starts the authentication timeout for a new connection. */
     public void connected() {
@@ -133,7 +133,7 @@ public final class StreamCore implements XmppStream {
         close(StreamError.of(Condition.INTERNAL_SERVER_ERROR));
     }
 
-    // Operations for the protocol.
+    // The following methods are called by the Protocol that negotiates the stream.
 
     boolean isOpen() {
         return phase == StreamPhase.OPEN;
@@ -241,7 +241,7 @@ public final class StreamCore implements XmppStream {
     /**
      * Attaches the session or component and opens the stream for stanzas.
      *
-     * @param answer sends the success response, which the queued stanzas then follow
+     * @param answer sends the success response; the stanzas that were queued during the negotiation are sent after it
      * @return false if the stream has already ended, in which case the listener is notified
      */
     public boolean open(StreamListener sessionListener, Runnable answer) {
@@ -274,7 +274,7 @@ public final class StreamCore implements XmppStream {
         return listener;
     }
 
-    // Operations for the session or component.
+    // The following methods are called by the session or component.
 
     @Override
     public String id() {
@@ -345,9 +345,9 @@ public final class StreamCore implements XmppStream {
     }
 
     /**
-     * Returns whether senders may continue. During negotiation, outbound stanzas are queued, and this returns false
-     * once that queue is long. Backpressure is needed there because negotiation can last as long as the cluster needs
-     * to detect a node failure.
+     * Returns whether more stanzas may be sent without backpressure. During the negotiation, outbound stanzas are
+     * queued, and this returns false once that queue is long. The queue could otherwise grow large, because a
+     * resumption may have to wait until the cluster has detected a node failure.
      */
     @Override
     public boolean writable() {
@@ -410,7 +410,10 @@ public final class StreamCore implements XmppStream {
         end(error);
     }
 
-    /** Ends the stream because this node is fenced or stopping. See {@link Protocol#mayResume}. */
+    /**
+     * Ends the stream because this node is fenced or stopping. If the peer {@linkplain Protocol#mayResume may be about
+     * to resume} a session, the connection is closed without a stream error.
+     */
     void shutDown(StreamError error) {
         if (!hasEnded() && protocol.mayResume()) {
             transport.abort();
@@ -452,7 +455,7 @@ public final class StreamCore implements XmppStream {
         output.discardUnderMemoryPressure();
     }
 
-    // Closing.
+    // The following methods close the stream.
 
     private void end(@Nullable StreamError error) {
         if (phase == StreamPhase.OPEN) {

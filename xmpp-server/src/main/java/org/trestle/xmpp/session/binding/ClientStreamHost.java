@@ -33,8 +33,9 @@ import org.trestle.xmpp.xml.Element;
 /** The entry point for client streams: it supplies what their negotiation needs, and binds or resumes their sessions. Thread-safe. */
 public final class ClientStreamHost implements StreamHost {
     /**
-     * The stanza size limit of infrastructure accounts, whose stanzas grow with the size of a conference. It is below
-     * the limit on a recipient's unread output, so that one such stanza fits into that output.
+     * The stanza size limit of infrastructure accounts such as the Jitsi focus, whose stanzas grow with the size of a
+     * conference. It is below the limit of a recipient's output buffer, so that one such stanza always fits into that
+     * buffer.
      */
     private static final int MAX_INFRASTRUCTURE_STANZA_BYTES = 2 * 1024 * 1024;
 

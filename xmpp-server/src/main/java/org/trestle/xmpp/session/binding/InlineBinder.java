@@ -56,8 +56,9 @@ final class InlineBinder implements InlineSessions {
     }
 
     /**
-     * A client installation always gets the same resource, so a new session replaces its earlier one whatever the conflict
-     * policy is. If that session has another tag, its resource is reused for the same reason.
+     * Binds a resource that is derived from the client's user agent ID. A client installation thus always gets the same
+     * resource, and its new session replaces its earlier one regardless of the conflict policy. If the earlier session
+     * was bound with a different tag, its resource is reused, so that it is replaced too.
      */
     @Override
     public CompletionStage<BindResult> bind(
@@ -71,7 +72,10 @@ final class InlineBinder implements InlineSessions {
         return binder.bind(stream, account, resource, ConflictPolicy.REPLACE);
     }
 
-    /** The tag is only a hint for people, so one that is too long or not valid in a resource is omitted. */
+    /**
+     * Builds the resource {@code tag/client}. The tag is only a human-readable hint, so it is omitted if it is too long
+     * or not valid in a resource.
+     */
     private static String resource(BareJid account, String tag, String client) {
         try {
             return tag.isEmpty() || tag.length() > MAX_TAG_CHARS
@@ -104,11 +108,12 @@ final class InlineBinder implements InlineSessions {
             return;
         }
         for (Stanza stanza : stanzas) {
-            // Carbons come from the account's bare JID. They must not be rerouted if they remain unacknowledged.
+            // A stanza from the account's bare JID is a carbon copy. Mark it as a copy, so that it is not rerouted if
+            // the client never acknowledges it.
             boolean copy = session.address().bareJid().equals(stanza.from());
             session.management().write(stanza, null, copy, StanzaOrigin.none());
         }
-        session.writable(); // The queue may have paused its senders.
+        session.writable(); // Resume any senders that were paused while these stanzas were queued.
     }
 
     @Override

@@ -26,11 +26,15 @@ import org.trestle.xmpp.stream.XmppStream;
 import org.trestle.xmpp.stream.c2s.BindResult;
 
 /**
- * Binds resources (RFC 6120 7), with one log entry per binding. The {@link ConflictPolicy} decides what happens if a
- * resource is in use. The log makes the final decision, because two nodes may both see the same resource as free.
+ * Binds resources (RFC 6120 7), with one Raft log entry per binding. The {@link ConflictPolicy} decides what happens if
+ * a resource is in use. Conflicts are checked again when the entry is applied, because two nodes may both see the same
+ * resource as free.
  */
 final class ResourceBinder {
-    /** Limits the renaming attempts. A random suffix conflicts only if another client has guessed it. */
+    /**
+     * How often a binding is retried with a new random suffix after a conflict. A few attempts suffice, because a
+     * random suffix conflicts only if another client has guessed it.
+     */
     private static final int MAX_RENAME_ATTEMPTS = 3;
 
     private static final StanzaError RESOURCE_IN_USE =
@@ -101,13 +105,19 @@ final class ResourceBinder {
         return new BindResult.Refused(error);
     }
 
-    /** Returns whether the resource is bound by a session that is not known to be detached. */
+    /**
+     * Returns whether another session holds the resource. A session that is known to have lost its connection does not
+     * count.
+     */
     private boolean isInUse(FullJid jid) {
         Binding binding = cluster.directory().binding(jid.bareJid().toString(), jid.resource());
         return binding != null && !binding.session().equals(detachedSessionId(binding));
     }
 
-    /** Returns the ID of the session with this directory entry if it is detached, or else null. */
+    /**
+     * Returns the ID of the session with this directory entry if it is known to have lost its connection and awaits
+     * resumption. Otherwise returns null.
+     */
     private @Nullable String detachedSessionId(@Nullable Binding binding) {
         if (binding != null && binding.waiting()) {
             return binding.session();

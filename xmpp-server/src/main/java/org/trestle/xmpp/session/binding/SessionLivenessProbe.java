@@ -35,7 +35,10 @@ final class SessionLivenessProbe {
                                 .thenApply(alive -> new byte[] {(byte) (alive ? 1 : 0)}));
     }
 
-    /** Completes with whether the client responded, or with false if its node cannot be asked. */
+    /**
+     * Pings the session's client and completes with whether it responded. The result is false if the session's node is
+     * unreachable.
+     */
     CompletionStage<Boolean> isAlive(Binding binding) {
         return binding.node().equals(cluster.self())
                 ? probeLocal(binding.session())
