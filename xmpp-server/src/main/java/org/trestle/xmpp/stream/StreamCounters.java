@@ -20,7 +20,7 @@ public final class StreamCounters {
         STANZA_REFUSED,
         /** The server closed a stream with an error. */
         STREAM_ERROR,
-        /** A peer did not read, and {@link StreamLimits#maxWaiting()} was reached. */
+        /** A peer was disconnected because its unread output exceeded {@link StreamLimits#maxWaiting()}. */
         SLOW_PEER_DROPPED,
         /** An internal error closed a stream. */
         INTERNAL_ERROR

@@ -20,7 +20,7 @@ public final class StreamEndpoint {
         this.admission = new Admission(limits.maxConnections(), limits.maxUnauthenticatedPerPeer(), arrivals, gate);
     }
 
-    /** Returns the admission counters. */
+    /** Returns the counters of admitted and refused connections. */
     public EventCounters<Admission.Event> arrivals() {
         return arrivals;
     }
@@ -40,14 +40,17 @@ public final class StreamEndpoint {
         return admission.admit(peer, close);
     }
 
-    /** Admits a load balancer's connection until its PROXY header has named the client. See {@link Admission#admitProxy}. */
+    /**
+     * Provisionally admits a connection from a load balancer, until its PROXY protocol header reveals the client's
+     * address. See {@link Admission#admitProxy}.
+     */
     public Admission.@Nullable Ticket admitProxy(ConnectionPeer proxy, Runnable close) {
         return admission.admitProxy(proxy, close);
     }
 
     /**
-     * Registers the stream of an admitted connection. Returns false if the endpoint has since closed, so that the
-     * caller must end the stream.
+     * Registers the stream of an admitted connection. Returns false if the endpoint has closed in the meantime; the
+     * caller must then end the stream.
      */
     public boolean add(StreamCore stream) {
         open.add(stream);

@@ -49,7 +49,7 @@ public record StreamLimits(
             256 * 1024,
             8 * 1024 * 1024);
 
-    /** Creates limits with budgets that no other port shares. */
+    /** Creates limits with buffer memory budgets of their own, instead of those that the node's ports share. */
     public StreamLimits(
             XmlLimits beforeAuthentication,
             XmlLimits afterAuthentication,

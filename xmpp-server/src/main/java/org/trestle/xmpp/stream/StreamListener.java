@@ -15,7 +15,8 @@ public interface StreamListener {
     void stanza(Stanza stanza);
 
     /**
-     * Reports a stanza that the stream layer has handled completely.
+     * Reports a stanza that the stream layer has handled itself, such as an invalid one, so that the listener can count
+     * it for stream management.
      *
      * @param reply the reply that the listener must send, or null
      */
@@ -33,13 +34,14 @@ public interface StreamListener {
     void writable();
 
     /**
-     * Called when either side has closed the stream. Exactly one of this method and {@link #broken} is the final call.
+     * Called when either side has closed the stream. The last call to a listener is either this method or
+     * {@link #broken}, never both.
      */
     void closed();
 
     /**
-     * Called when the connection is lost before the stream was closed. Exactly one of this method and {@link #closed}
-     * is the final call.
+     * Called when the connection is lost before the stream was closed. The last call to a listener is either this
+     * method or {@link #closed}, never both.
      */
     default void broken() {
         closed();
@@ -50,7 +52,7 @@ public interface StreamListener {
         return null;
     }
 
-    /** Returns the priority of the peer in the budgets for buffers. */
+    /** Returns the peer's priority, which determines how much of the node's buffer memory its connection may use. */
     default Priority priority() {
         return Priority.ANONYMOUS;
     }

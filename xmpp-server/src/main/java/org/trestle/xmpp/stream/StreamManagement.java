@@ -18,7 +18,7 @@ public interface StreamManagement {
     record Enabled(@Nullable String id, int seconds) {}
 
     /**
-     * Starts counting stanzas. Called before {@code <enabled/>} is sent, which must not be counted.
+     * Enables stream management and starts counting stanzas. Called before {@code <enabled/>} is sent.
      *
      * @param resume whether the client requests resumption
      * @param seconds the client's preferred maximum resumption time, or 0 if it states none
@@ -30,7 +30,10 @@ public interface StreamManagement {
     /** Whether stream management is enabled. */
     boolean isEnabled();
 
-    /** Sends any withheld output, because the stream is about to close gracefully. */
+    /**
+     * Called when the stream is about to close gracefully. Sends any stanzas that are still waiting to be replicated to
+     * the standby node.
+     */
     default void ending() {}
 
     /** Returns the number of the client's stanzas that the server has handled since {@link #enable}. */

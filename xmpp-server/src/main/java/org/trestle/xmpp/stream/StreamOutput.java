@@ -31,9 +31,10 @@ final class StreamOutput {
     }
 
     /**
-     * Sends any output that stream management has withheld, and then a final acknowledgement, so that the peer does not
-     * resend handled stanzas on its next stream (XEP-0198 4). Sending the withheld output can end the stream, so the
-     * acknowledgement goes through {@code stream} instead of directly to the transport.
+     * Sends any stanzas that are still waiting for replication, and then a final acknowledgement, so that the peer does
+     * not resend handled stanzas on its next stream (XEP-0198 4). Sending those stanzas can end the stream. The
+     * acknowledgement is therefore sent through {@code stream}, which checks for that, and not directly to the
+     * transport.
      */
     void sendFinalAcknowledgement(StreamCore stream) {
         StreamListener listener = stream.listener();

@@ -8,8 +8,8 @@ import org.trestle.net.peer.AddressScope;
 import org.trestle.net.peer.ConnectionPeer;
 
 /**
- * Redirects the streams of a draining node to other hosts in turn (RFC 6120 4.9.3.19). A peer that can reach none of them gets
- * {@code system-shutdown} instead, and reconnects as it is configured. Thread-safe.
+ * Redirects the streams of a draining node to other hosts, round-robin (RFC 6120 4.9.3.19). A peer that can reach none
+ * of these hosts gets {@code system-shutdown} instead, and reconnects to its configured server. Thread-safe.
  */
 public final class StreamRedirector {
     private static final String REASON = "this node is being drained";

@@ -88,7 +88,7 @@ public interface StreamTransport {
     /** Applies the higher limits for authenticated peers, and stops counting the connection as unauthenticated. */
     void authenticated();
 
-    /** Sets the priority with which the peer's buffers are charged. */
+    /** Sets the peer's priority, which determines how much of the node's buffer memory its connection may use. */
     void priority(Priority priority);
 
     /** Raises the stanza size limit to this many bytes. The web transports ignore this. */

@@ -7,8 +7,8 @@ import org.trestle.xmpp.xml.Namespaces;
 import org.trestle.xmpp.xml.XmlWriter;
 
 /**
- * Serializes stream headers, features and errors directly, because they use the prefix {@code stream} or have no end
- * tag. RFC 6120 4.8.5 allows any prefix, but many clients recognize only this one.
+ * Builds the XML text of stream headers, features and errors by hand, because they use the prefix {@code stream} or
+ * have no end tag. RFC 6120 4.8.5 allows any prefix, but many clients recognize only {@code stream}.
  */
 public final class StreamXml {
     /** Asks the peer for an acknowledgement (XEP-0198 4). */

@@ -23,7 +23,10 @@ public interface XmppStream {
     /** Returns the peer's address, for limits and logs. Access checks must use {@link #connectionPeer}. */
     InetSocketAddress peer();
 
-    /** Returns the peer and the path by which it arrived. Thread-safe. */
+    /**
+     * Returns the peer's address together with how it has connected, for example directly or through a proxy.
+     * Thread-safe.
+     */
     default ConnectionPeer connectionPeer() {
         return ConnectionPeer.direct(peer());
     }
@@ -47,7 +50,7 @@ public interface XmppStream {
     /** Reports socket writes to {@code watch} from now on. Only TCP streams report them. */
     default void watch(WriteListener watch) {}
 
-    /** Reports the memory that this stream holds to {@code watch} from now on, instead of to the previous watch. */
+    /** Reports the memory of this stream's buffers to {@code watch} from now on. It replaces any previous listener. */
     default void watchBuffers(BufferListener watch) {}
 
     /**
@@ -103,7 +106,7 @@ public interface XmppStream {
 
     /**
      * Moves the stream permanently to another event loop. This is allowed only while the stream has suspended its input
-     * to wait for a result from the host.
+     * to wait for an asynchronous result, such as that of a resumption.
      *
      * @return a stage that completes on the new loop, even if the connection is lost; the loss is then reported on that
      *     loop

@@ -69,7 +69,10 @@ final class ClientNegotiation {
         return domain;
     }
 
-    /** Returns the bare JID in the {@code from} of the latest stream header if it is of the stream's domain, or else null. */
+    /**
+     * Returns the bare JID that the client has claimed in the {@code from} of its latest stream header. Returns null if
+     * there is none, or if it belongs to a domain other than the stream's.
+     */
     @Nullable
     String announcedAccount() {
         return announced != null && announced.endsWith("@" + domain) ? announced : null;
@@ -82,8 +85,8 @@ final class ClientNegotiation {
     }
 
     /**
-     * Returns whether the client must use TLS. Only a client on this host may omit it; a load balancer on loopback can
-     * relay clients from anywhere.
+     * Returns whether the client must use TLS. If the settings allow plaintext, they do so only for clients on this
+     * host. A client behind a load balancer on this host does not count as local, because it may be anywhere.
      */
     boolean tlsRequired() {
         ConnectionPeer peer = stream.connectionPeer();
@@ -113,8 +116,8 @@ final class ClientNegotiation {
 
     void authenticated(SaslStep.Success success) {
         account = BareJid.of(success.username(), domain());
-        // A directory login can itself delete the account of a previous owner of the name. Such a deletion does not
-        // concern a client whose password belongs to the account that exists now.
+        // A login against an external directory can itself delete the old account of a previous owner of the name.
+        // Ignore such a deletion if the client's password belongs to the account that exists now.
         long deletions = host.accountDeletions();
         if (host.isDeletedSince(account, deletionsSeen) && host.mechanisms().isCurrent(domain(), success)) {
             deletionsSeen = deletions;

@@ -37,7 +37,10 @@ final class ClientProtocol implements Protocol {
     private final ClientNegotiation negotiation;
     private final PreAuthRequests preAuthRequests;
 
-    /** The features, in the order in which they are advertised and are offered each element. */
+    /**
+     * The stream features, in the order in which they are advertised and in which they get the chance to handle an
+     * element.
+     */
     private final List<StreamFeature> features;
 
     /** The domain in the latest stream header, even if that header was refused. */
@@ -69,7 +72,7 @@ final class ClientProtocol implements Protocol {
 
     private void admittedHeader(StartTag tag) {
         if (!host.accepting()) {
-            stream.drop(); // A stream error would make the client forget its resumption ID.
+            stream.drop(); // Send no stream error: it would make the client forget its resumption ID.
             return;
         }
         ClientHeader header = ClientHeader.read(tag);
@@ -147,12 +150,15 @@ final class ClientProtocol implements Protocol {
         return elements;
     }
 
-    /** Returns the limits that apply until the next stream features (XEP-0478). */
+    /**
+     * Returns the {@code <limits/>} stream feature (XEP-0478). Its values apply until the server next sends stream
+     * features.
+     */
     private Element streamLimits(InlineSessions sessions) {
         BareJid account = negotiation.account();
         int maxBytes = (account == null ? limits.beforeAuthentication() : limits.afterAuthentication()).maxBytes();
         Element.Builder element = Element.of("limits", "urn:xmpp:stream-limits:0");
-        // A higher limit of the account applies only on some transports, so none is announced for it.
+        // Announce no size limit if the account has a raised one, because that applies only on some transports.
         if (account == null || host.maxStanzaBytes(account) <= maxBytes) {
             element.child("max-bytes", Integer.toString(maxBytes));
         }
@@ -203,7 +209,8 @@ final class ClientProtocol implements Protocol {
         if (session == null) {
             throw new IllegalStateException("a bound stream has no session");
         }
-        // Stanzas are not offered to the stream features, so their cost does not grow with the number of features.
+        // Only elements outside jabber:client are passed to the stream features. Stanzas skip them, so that the cost
+        // per stanza does not grow with the number of features.
         if (!child.tag().namespace().equals(Namespaces.CLIENT)
                 && (negotiate(child) || session.nonza(child.element()))) {
             return;

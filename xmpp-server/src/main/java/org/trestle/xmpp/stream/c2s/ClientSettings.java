@@ -9,7 +9,7 @@ import org.trestle.xmpp.stream.StreamLimits;
  *
  * @param tlsRequired whether a client must use TLS before it authenticates; false only for loopback and tests
  * @param saslAttempts the number of failed authentications after which a connection is closed (RFC 6120 6.4.5)
- * @param gate admits the handshakes of all ports of the node
+ * @param gate limits the concurrent login handshakes on all ports of the node
  * @param proxies the load balancers that send a PROXY protocol header to the client port
  */
 public record ClientSettings(

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.net.admission.TlsRefusal;
 
 /**
- * Holds back a ClientHello that is the first thing a client sends (XEP-0368) until its handshake is admitted. A plain stream is
- * admitted at its header instead.
+ * Delays the ClientHello of a direct TLS connection (XEP-0368) until the node's limit on concurrent handshakes admits
+ * it. A connection that starts in plaintext is instead subject to that limit when its stream header arrives.
  */
 final class DirectTlsAdmission extends ChannelInboundHandlerAdapter {
     private final Supplier<CompletionStage<Boolean>> request;

@@ -71,8 +71,8 @@ final class InlineNegotiation {
             resumeDone("", new ResumeResult.Failed(StanzaError.Condition.BAD_REQUEST, null));
             return;
         }
-        // A resumption can move the stream to another event loop. It starts in a task of its own, because the current
-        // task still uses the stream after this method has returned.
+        // Start the resumption in a later task. It can move the stream to another event loop, and the current task
+        // still uses the stream after this method has returned.
         CompletableFuture<Void> start = new CompletableFuture<>();
         stream.await(
                 start.thenCompose(started -> stream.hasEnded()
@@ -110,8 +110,8 @@ final class InlineNegotiation {
                                 sessions.enableFeatures(bound.listener(), bind),
                                 (answers, failed) -> open(bound, bind, answers));
                     } else {
-                        // Bind 2 defines no error. The client falls back to the binding of RFC 6120, which reports the
-                        // reason.
+                        // Bind 2 has no way to report a failed binding, so finish the login without a resource. The
+                        // client then falls back to the binding of RFC 6120, which reports the reason.
                         finishUnbound();
                     }
                 });

@@ -35,8 +35,8 @@ public interface InlineSessions {
     CompletionStage<List<Element>> enableFeatures(StreamListener session, Element request);
 
     /**
-     * Sends stanzas that were queued before the client enabled stream management. The client counts them, so the session
-     * must count them too. Must be called on the session's event loop.
+     * Sends stanzas that were queued before the client enabled stream management, and includes them in the session's
+     * XEP-0198 count, because the client counts them. Must be called on the session's event loop.
      */
     void sendCounted(StreamListener session, List<Stanza> stanzas);
 

@@ -8,7 +8,10 @@ import org.trestle.net.admission.HandshakeGate;
 import org.trestle.xmpp.stream.StreamCore;
 import org.trestle.xmpp.stream.StreamError;
 
-/** Takes one client stream through the node's {@link HandshakeGate}, on any transport. Confined to the stream's loop. */
+/**
+ * Obtains admission for one client's login from the node's {@link HandshakeGate}, which limits concurrent logins. It is
+ * used on all transports. Confined to the stream's event loop.
+ */
 final class LoginAdmission {
     private final HandshakeGate gate;
     private final Admission.Ticket ticket;
@@ -69,14 +72,19 @@ final class LoginAdmission {
         ticket.progress();
     }
 
-    /** Keeps the handshake's slot occupied while the login waits for work on this node. */
+    /**
+     * Keeps this login's slot in the {@link HandshakeGate} from expiring while the login waits for {@code work} on this
+     * node.
+     */
     void awaits(CompletionStage<?> work) {
         if (admitted && handshake != null) {
             handshake.awaits(work);
         }
     }
 
-    /** Releases the handshake's slot, because the stream has a session or has ended. */
+    /**
+     * Releases this login's slot in the {@link HandshakeGate}, if it still holds one. Called when the stream has ended.
+     */
     void finish() {
         if (handshake != null) {
             handshake.finish();

@@ -16,7 +16,7 @@ record Sasl2Request(Element element) {
 
     private static final String UPGRADE = "urn:xmpp:sasl:upgrade:0";
 
-    /** Returns the stream feature. */
+    /** Returns the {@code <authentication/>} stream feature that advertises SASL2. */
     static Element advertisement(
             List<String> mechanisms,
             List<String> fastMechanisms,
@@ -72,7 +72,10 @@ record Sasl2Request(Element element) {
         return id == null || id.isEmpty() ? null : id;
     }
 
-    /** Returns the parameters of FAST, or null if the client has no ID to which a token could be tied. */
+    /**
+     * Returns the FAST (XEP-0484) parameters of the request. Returns null if the client has sent no user agent ID,
+     * because tokens are tied to that ID.
+     */
     FastLogin.@Nullable Parameters fast() {
         String id = userAgentId();
         if (id == null) {

@@ -24,9 +24,15 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 import org.trestle.xmpp.xml.Token;
 
-/** Runs the SASL exchanges of one stream in the profiles of RFC 6120 6 and of SASL2 (XEP-0388), with one limit on the attempts for both. */
+/**
+ * Runs the SASL exchanges of one stream, both in the classic profile (RFC 6120 6) and in SASL2 (XEP-0388). Failed
+ * attempts in either profile count against the same limit.
+ */
 final class SaslFeature implements StreamFeature {
-    /** The limit on attempts that end before any credentials are checked. It exceeds the number of mechanisms. */
+    /**
+     * The maximum number of attempts that end before any credentials are checked. It is higher than the number of
+     * mechanisms, so that a client can try each of them.
+     */
     static final int MAX_DECLINED_ATTEMPTS = 10;
 
     private static final byte[] NONE = new byte[0];
@@ -39,7 +45,7 @@ final class SaslFeature implements StreamFeature {
     /** The mechanisms offered on this stream, or null if none are on offer. */
     private @Nullable SaslOffer offer;
 
-    /** The functions for SASL2, or null if it is not offered on this stream. */
+    /** The server's operations for SASL2 and Bind 2, or null if SASL2 is not offered on this stream. */
     private @Nullable InlineSessions inline;
 
     /** The namespace of the profile in which the latest attempt was made. */
@@ -252,7 +258,11 @@ final class SaslFeature implements StreamFeature {
         }
     }
 
-    /** Runs the requested upgrade tasks. Only SCRAM qualifies: a token must not set keys, and PLAIN adds them by itself. */
+    /**
+     * Runs the SCRAM key upgrade tasks (XEP-0480) that the client has requested, and then finishes the login. Upgrades
+     * are run only after a SCRAM login. A token login must not set keys, and a PLAIN login adds the missing keys by
+     * itself.
+     */
     private void upgradeKeys(
             SaslStep.Success success, SaslOffer offer, Sasl2Request inlineRequests, InlineSessions sessions) {
         List<ScramUpgrade> tasks = mechanism.startsWith("SCRAM-")
@@ -324,7 +334,9 @@ final class SaslFeature implements StreamFeature {
         host.logins().refused(stream.peer(), failure.account(), failure.cause().label(), description);
     }
 
-    /** Reports the latest declined attempt, if any, when the stream ends. */
+    /**
+     * Reports a failed login if the stream ends after an attempt that was declined before any credentials were checked.
+     */
     @Override
     public void streamEnded() {
         SaslStep.Failure last = open;
@@ -335,9 +347,9 @@ final class SaslFeature implements StreamFeature {
     }
 
     /**
-     * Fails the current attempt, and closes the stream after too many (RFC 6120 6.4.5). A client that tries each
-     * mechanism in turn may be declined several times before it presents a password, which does not count as a failed
-     * login.
+     * Fails the current attempt, and closes the stream after too many failures (RFC 6120 6.4.5). Attempts that end
+     * before any credentials are checked have a separate limit, because a client may try several mechanisms before it
+     * presents a password.
      *
      * @param last the error with which to close the stream at the limit, or null for the default
      */

@@ -29,8 +29,8 @@ public interface StreamHost {
     SaslMechanisms mechanisms();
 
     /**
-     * Returns the functions for SASL2, or null while it must not be offered. Some clients refuse a server that stops
-     * offering it, so every member of the cluster must support it.
+     * Returns the server's operations for SASL2 and Bind 2, or null if SASL2 must not be offered yet. It is offered
+     * only once every node supports it, because some clients refuse a server that has stopped offering it.
      */
     default @Nullable InlineSessions inlineSessions() {
         return null;
@@ -41,7 +41,10 @@ public interface StreamHost {
         return 0;
     }
 
-    /** Whether the account may have been deleted after {@link #accountDeletions} returned {@code seen}. */
+    /**
+     * Returns whether the account may have been deleted after the moment at which {@link #accountDeletions} returned
+     * {@code seen}.
+     */
     default boolean isDeletedSince(BareJid account, long seen) {
         return false;
     }

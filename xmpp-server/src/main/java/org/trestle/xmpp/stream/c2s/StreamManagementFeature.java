@@ -172,7 +172,10 @@ final class StreamManagementFeature implements StreamFeature {
         }
     }
 
-    /** Ends the stream after a resumption that has neither succeeded nor been refused. */
+    /**
+     * Ends the stream after a resumption attempt that cannot be answered with {@code <resumed/>} or {@code <failed/>}.
+     * If the client should retry on another node, the connection is dropped silently; otherwise a stream error is sent.
+     */
     static void endAfterFailedResumption(StreamCore stream, @Nullable ResumeResult result) {
         if (result instanceof ResumeResult.NotNow) {
             stream.later(stream::drop);

@@ -68,7 +68,8 @@ final class UpgradeTasks {
             return false;
         }
         tasks.remove();
-        // The login does not need the key. If it could not be stored, the next login is offered the task again.
+        // Continue even if the new key could not be stored. This login does not need it, and the next login is offered
+        // the upgrade again.
         stream.await(stored, (done, failure) -> proposeNext(new byte[0]));
         return true;
     }

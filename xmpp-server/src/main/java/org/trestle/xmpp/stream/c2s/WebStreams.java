@@ -20,7 +20,10 @@ import org.trestle.xmpp.stream.transport.bosh.BoshTransport;
 import org.trestle.xmpp.stream.transport.bosh.BoshWindow;
 import org.trestle.xmpp.stream.transport.websocket.WebSocketTransport;
 
-/** Serves WebSocket and BOSH clients, which together have the limits of one port. Thread-safe. */
+/**
+ * Serves WebSocket and BOSH clients. They share one set of connection limits, as if they used a single port.
+ * Thread-safe.
+ */
 public final class WebStreams {
     /** The path of the WebSocket endpoint. */
     public static final String WEB_SOCKET = WebSocketTransport.PATH;
@@ -55,7 +58,10 @@ public final class WebStreams {
         accepting = on;
     }
 
-    /** Whether a BOSH request is to be answered with status 503. Sessions that are already here continue. */
+    /**
+     * Returns whether a BOSH request must be answered with status 503, because this node accepts no new streams.
+     * Requests of BOSH sessions that already exist on this node are not refused.
+     */
     public boolean refuses(byte[] content) {
         if (accepting) {
             return false;
@@ -121,7 +127,10 @@ public final class WebStreams {
         return answer;
     }
 
-    /** Whether this BOSH request belongs to an authenticated session. The beginning of the body is sufficient. */
+    /**
+     * Returns whether this BOSH request belongs to an authenticated session. {@code content} need only contain the
+     * start tag of the request's body.
+     */
     public boolean isAuthenticated(byte[] content) {
         BoshBody body = BoshBody.read(content);
         String sid = body == null ? null : body.attribute("sid");

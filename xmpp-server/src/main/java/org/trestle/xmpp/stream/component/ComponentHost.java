@@ -10,7 +10,7 @@ public interface ComponentHost {
     /** Whether the node accepts components. It does not while it has no quorum. */
     boolean accepting();
 
-    /** Returns the listener for components that are refused before their handshake. */
+    /** Returns the listener that records components which are refused before their handshake. */
     default LoginListener logins() {
         return LoginListener.NONE;
     }

@@ -10,7 +10,8 @@ public final class ChannelMigration {
     private ChannelMigration() {}
 
     /**
-     * Completes on the new loop, even if the connection is lost in the meantime. Nothing is read or written until then.
+     * Moves the channel to {@code target}. The stage completes on the new loop, even if the connection is lost in the
+     * meantime. Nothing is read or written until then.
      */
     public static CompletionStage<Void> of(Channel channel, EventLoop target) {
         CompletableFuture<Void> moved = new CompletableFuture<>();

@@ -50,7 +50,10 @@ public final class InputController {
         return was;
     }
 
-    /** Applies or releases backpressure on behalf of the recipients of the input. */
+    /**
+     * Stops reading ({@code on} is false) or continues it, as backpressure from slow recipients of this connection's
+     * stanzas.
+     */
     public void wanted(boolean on) {
         wanted = on;
         update();
@@ -69,7 +72,10 @@ public final class InputController {
         drain();
     }
 
-    /** Called when the server has closed its stream. */
+    /**
+     * Reads and processes all further input regardless of backpressure, in order to receive the peer's closing tag.
+     * Called when the server has closed its stream.
+     */
     public void readUntilClosed() {
         mode = Mode.ALL;
         update();

@@ -28,8 +28,8 @@ public final class OutputBatcher {
     private static final int MIN_BUFFER_BYTES = 1024;
 
     /**
-     * Output of this size is flushed without waiting for the end of the event loop iteration, so that a fan-out does
-     * not buffer it for all peers at the same time.
+     * Pending output of this size is flushed without waiting for the end of the event loop iteration. Otherwise a
+     * broadcast would hold its output for all recipients in memory at the same time.
      */
     private static final int LARGE_BYTES = 64 * 1024;
 
@@ -67,7 +67,7 @@ public final class OutputBatcher {
         watch = other;
     }
 
-    /** Reports the pending output to {@code other} from now on, instead of to the previous watch. */
+    /** Reports the size of the pending output to {@code other} from now on. It replaces any previous listener. */
     public void watchBuffers(BufferListener other) {
         if (buffers != null) {
             buffers.directOutput(0);
@@ -112,11 +112,11 @@ public final class OutputBatcher {
         batch = null;
         expect(buffer);
         if (blocked || bytes >= LARGE_BYTES) {
-            buffer.capacity(buffer.writerIndex()); // Spare capacity would not count as pending output.
+            buffer.capacity(buffer.writerIndex()); // Trim it: spare capacity would use memory that is not counted.
         }
         context().write(buffer, promise());
-        // Large output is flushed early only if there is no write listener, because the listener must not be notified
-        // of a stanza before the stanza's sender has recorded it.
+        // Flush large output early, except with a write listener. A flush here would notify the listener of a written
+        // stanza before the code that is sending the stanza has recorded it.
         if (buffers != null && watch == null && !blocked && pending() >= LARGE_BYTES) {
             context().flush();
         }
@@ -156,7 +156,10 @@ public final class OutputBatcher {
         report();
     }
 
-    /** Hands the gathered output to the channel, so that it precedes what the caller writes to the channel itself. */
+    /**
+     * Writes the current batch to the channel without flushing, so that it precedes anything that the caller then
+     * writes to the channel directly.
+     */
     public void writeBatch() {
         ByteBuf out = batch;
         batch = null;

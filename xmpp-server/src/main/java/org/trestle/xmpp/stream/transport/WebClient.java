@@ -53,7 +53,10 @@ public record WebClient(ConnectionPeer peer, boolean isSecured, String host, Web
         throw new IllegalStateException("STARTTLS is not possible over HTTP");
     }
 
-    /** Returns the URL of the same service on another host, with the same port and query. A port in {@code other} is an XMPP port and is ignored. */
+    /**
+     * Returns the URL of this request with the host name replaced by that of {@code other}. The request's port and
+     * query are kept. Any port in {@code other} is ignored, because it is an XMPP port and not an HTTP port.
+     */
     public String redirectUrl(String scheme, String other, String path) {
         int query = target.indexOf('?');
         return scheme + (isSecured ? "s" : "") + "://" + other.substring(0, end(other)) + host.substring(end(host))
