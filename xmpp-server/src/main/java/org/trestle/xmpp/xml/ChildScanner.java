@@ -22,7 +22,7 @@ final class ChildScanner {
 
     private XmlLimits limits;
     private final PrefixTracker prefixes;
-    /** Null between elements. */
+    /** The temporary state for scanning the current element. Null between elements. */
     private @Nullable ScanWorkspace workspace;
 
     private byte[] streamName = NO_CONTENT;

@@ -33,9 +33,9 @@ final class ChildTagIndex {
     }
 
     /**
-     * Returns the content with the declarations inserted into each recorded tag that does not declare the same prefix.
-     * The size of the result is limited, because repeating a long namespace in many tags would turn a small input into
-     * a large one.
+     * Returns the element's content with the inherited namespace declarations in {@code needed} inserted into the start
+     * tag of each child, except where the child declares that prefix itself. The size of the result is limited, because
+     * repeating a long namespace in many tags would turn a small input into a large one.
      */
     byte[] redeclare(
             byte[] in,
@@ -64,8 +64,8 @@ final class ChildTagIndex {
     }
 
     /**
-     * Fails if the content exceeds twice the size limit. The limit is doubled, because an element that arrived within
-     * it may grow when prefixes are redeclared.
+     * Fails if the content with its inserted namespace declarations exceeds twice {@code maxBytes}. The factor leaves
+     * room for an element that arrived within the limit and grows by these declarations.
      */
     private static void requireRoom(int size, int maxBytes) {
         if (size > 2L * maxBytes) {

@@ -60,7 +60,8 @@ final class CommonNames {
         @Nullable Known[] table = new @Nullable Known[SLOTS];
         for (String name : names) {
             byte[] bytes = name.getBytes(StandardCharsets.US_ASCII);
-            // On a collision the first name stays, and the other one is merely slower to read.
+            // If two names hash to the same slot, only the first is cached. The other is still decoded correctly, but
+            // with an allocation.
             int slot = slot(bytes, 0, bytes.length);
             if (table[slot] == null) {
                 table[slot] = new Known(bytes, name);
@@ -74,7 +75,9 @@ final class CommonNames {
         return length == 0 ? 0 : (in[from] * 31 + in[to - 1] * 7 + in[from + length / 2] * 3 + length) & (SLOTS - 1);
     }
 
-    /** Decodes bytes that contain no references. */
+    /**
+     * Decodes UTF-8 bytes that contain no entity or character references. A common name is returned without allocation.
+     */
     static String of(byte[] in, int from, int to) {
         Known known = KNOWN[slot(in, from, to)];
         if (known != null && Arrays.equals(in, from, to, known.bytes, 0, known.bytes.length)) {

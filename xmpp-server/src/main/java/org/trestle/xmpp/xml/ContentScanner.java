@@ -38,8 +38,8 @@ final class ContentScanner {
     }
 
     /**
-     * Returns the position after a bracket, or a negative number if more bytes are needed. Text must not contain
-     * {@code ]]>}.
+     * Checks the {@code ]} at position {@code i}, and throws if it starts {@code ]]>}, which text must not contain.
+     * Returns the next position, or a negative number if more bytes are needed to decide.
      */
     private static int bracketEnd(byte[] in, int i, int stop) {
         if (i + 1 >= stop || (in[i + 1] == ']' && i + 2 >= stop)) {

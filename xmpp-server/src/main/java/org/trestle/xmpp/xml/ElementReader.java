@@ -45,7 +45,7 @@ public final class ElementReader {
             return null;
         }
         if (content[at + 1] == '!') {
-            // A CDATA section may contain text that looks like a tag.
+            // The content starts with a CDATA section, which may contain text that looks like a tag, so parse it fully.
             List<Element> all = elements(content, defaultNamespace);
             return all.isEmpty() ? null : all.get(0);
         }

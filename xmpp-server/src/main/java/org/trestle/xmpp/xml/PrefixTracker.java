@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
  * allocation.
  */
 final class PrefixTracker {
-    /** A declaration that the content of a first-level element inherits. */
+    /**
+     * A namespace declaration on the stream header or on a first-level element's start tag, which that element's
+     * children inherit.
+     */
     record Declaration(byte[] prefix, String namespace) {}
 
     private static final byte[] XML = {'x', 'm', 'l'};
@@ -86,8 +89,8 @@ final class PrefixTracker {
     }
 
     /**
-     * Rejects the declarations that Namespaces in XML 1.0, 3 forbids. The length is limited because a namespace may be
-     * copied wherever its prefix is used.
+     * Rejects a declaration that section 3 of Namespaces in XML 1.0 forbids. Also rejects an overlong namespace,
+     * because a namespace may be copied wherever its prefix is used.
      */
     private void requireLegal(RawTag tag, byte[] in, int i) {
         int colon = tag.colons[i];
@@ -119,7 +122,10 @@ final class PrefixTracker {
         needed = null;
     }
 
-    /** Returns the inherited declarations that the content uses. The list is usually empty. */
+    /**
+     * Returns the prefix declarations that the current element's children use but inherit from its start tag or from
+     * the stream header. The list is usually empty.
+     */
     List<Declaration> needed() {
         return needed == null ? List.of() : needed;
     }
@@ -155,8 +161,8 @@ final class PrefixTracker {
     }
 
     /**
-     * Rejects duplicate attributes. Two prefixes may be bound to the same namespace, in which case the local names must
-     * differ.
+     * Rejects a tag with two attributes that have the same namespace and local name. Comparing their qualified names is
+     * not enough, because two prefixes may be bound to the same namespace.
      */
     private void requireDifferent(RawTag tag, byte[] in, int base) {
         Set<Attribute> names = new HashSet<>();

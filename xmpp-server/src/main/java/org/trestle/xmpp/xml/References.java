@@ -7,7 +7,10 @@ import java.nio.charset.StandardCharsets;
  * whitespace (2.11, 3.3.3).
  */
 final class References {
-    /** The maximum length between ampersand and semicolon. Only leading zeros can make a valid reference this long. */
+    /**
+     * The maximum length of a reference, between its ampersand and semicolon. A valid reference is longer only if it is
+     * padded with leading zeros.
+     */
     static final int MAX_LENGTH = 16;
 
     private References() {}
@@ -137,7 +140,7 @@ final class References {
         }
         int value = 0;
         for (int i = start; i < to; i++) {
-            // Non-ASCII bytes are negative, which excludes the digits of other scripts.
+            // A non-ASCII byte is negative, and is rejected so that only ASCII digits are accepted.
             int digit = in[i] < 0 ? -1 : Character.digit(in[i], hex ? 16 : 10);
             if (digit < 0 || value > Character.MAX_CODE_POINT) {
                 return -1;

@@ -4,8 +4,8 @@ import io.netty.util.concurrent.FastThreadLocal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state that a {@link ChildScanner} needs only while it is inside an element. Most streams are between elements, so
- * a scanner borrows a workspace from its thread, and an idle stream has none of its own.
+ * The state that a {@link ChildScanner} needs only while it is inside an element. Most streams are idle between
+ * elements at any moment, so a scanner borrows a workspace from its thread instead of keeping its own.
  */
 record ScanWorkspace(RawTag tag, OpenElementStack open, ChildTagIndex firstTags, DistinctNameLimiter names) {
     private static final FastThreadLocal<Spare> SPARE = new FastThreadLocal<>() {

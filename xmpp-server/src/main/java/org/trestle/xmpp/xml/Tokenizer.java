@@ -20,7 +20,10 @@ public final class Tokenizer {
     private static final byte[] NOTHING = new byte[0];
     /** The largest buffer that is kept for reuse once it is empty. */
     private static final int MAX_RETAINED_BYTES = 4096;
-    /** An idle stream has no buffer. It leaves its empty buffer here for the next stream that the thread reads. */
+    /**
+     * One reusable buffer per thread. A tokenizer that has consumed all its input leaves its buffer here for the next
+     * one, so that idle streams hold no buffer.
+     */
     private static final FastThreadLocal<byte[]> SPARE_BUFFER = new FastThreadLocal<>() {
         @Override
         protected byte[] initialValue() {
@@ -156,10 +159,7 @@ public final class Tokenizer {
         return state == State.STREAM ? child() : header();
     }
 
-    /**
-     * Throws if more bytes are buffered for the current element or header than the size limit allows. The content of
-     * the excess bytes does not matter.
-     */
+    /** Throws if the incomplete element or header in the buffer already exceeds the size limit. */
     private void requireRoom() {
         if (end - start > limits.maxBytes()) {
             throw XmlViolationException.limit("more than " + limits.maxBytes() + " bytes in one "
@@ -196,7 +196,7 @@ public final class Tokenizer {
 
     private XmlViolationException notATag(byte first) {
         if (state != State.STREAM) {
-            // The other Unicode encodings begin with a zero byte or a byte order mark.
+            // A stream in UTF-16 or UTF-32 begins with a zero byte or a byte order mark.
             return first == 0 || first == (byte) 0xFE || first == (byte) 0xFF
                     ? new XmlViolationException(Token.Rule.UNSUPPORTED_ENCODING, "the stream is not in UTF-8")
                     : XmlViolationException.notWellFormed("the stream does not begin with a tag");

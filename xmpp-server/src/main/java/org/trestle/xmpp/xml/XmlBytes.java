@@ -5,9 +5,9 @@ import io.netty.util.concurrent.FastThreadLocal;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Collects the small parts of an element in an array and copies them to a buffer at once, because the checks in each
- * buffer call cost more than copying a few bytes. Each thread has one instance, which handles one element at a time
- * until {@link #flush}.
+ * Collects the small pieces of a serialized element in a byte array, and copies them to the {@code ByteBuf} in one
+ * call. This is faster, because the checks in each {@code ByteBuf} call cost more than copying a few bytes. Each thread
+ * has one instance, which handles one element at a time until {@link #flush}.
  */
 public final class XmlBytes {
     private static final int CAPACITY_BYTES = 2048;
@@ -74,7 +74,10 @@ public final class XmlBytes {
         return ("'" + text + "'").getBytes(StandardCharsets.UTF_8);
     }
 
-    /** Appends nothing and returns false if the value is not plain ASCII or does not fit. */
+    /**
+     * Appends the value in quotes and returns true if it is ASCII, needs no escaping and fits into the array. Otherwise
+     * appends nothing and returns false.
+     */
     private boolean plain(String value) {
         int count = value.length();
         int from = length + 1;

@@ -4,7 +4,7 @@ package org.trestle.xmpp.xml;
  * The limits for one first-level element or stream header. Exceeding one causes the stream error
  * {@code policy-violation} (RFC 6120 4.9.3.14) with a text that names the limit.
  *
- * @param maxBytes the maximum size of a first-level element, of the header, or of the whitespace between them
+ * @param maxBytes the maximum size of a first-level element or of the header
  * @param maxDepth the maximum nesting depth, including the first-level element
  * @param maxAttributes the maximum number of attributes in one tag, including namespace declarations
  * @param maxNameBytes the maximum size of a qualified name or a namespace

@@ -7,7 +7,7 @@ import java.util.BitSet;
  * such as emoji, but expat and the JDK's parser reject those. Relaying such a name would disconnect its recipients.
  */
 final class XmlNames {
-    /** The non-ASCII characters of the production Letter. */
+    /** The non-ASCII characters that may start a name: those of the production Letter in the XML 1.0 grammar. */
     private static final BitSet START = ranges("""
             00C0-00D6 00D8-00F6 00F8-0131 0134-013E 0141-0148 014A-017E 0180-01C3 01CD-01F0 01F4-01F5 01FA-0217
             0250-02A8 02BB-02C1 0386 0388-038A 038C 038E-03A1 03A3-03CE 03D0-03D6 03DA 03DC 03DE 03E0 03E2-03F3
@@ -29,7 +29,10 @@ final class XmlNames {
             212A-212B 212E 2180-2182 3007 3021-3029 3041-3094 30A1-30FA 3105-312C 4E00-9FA5 AC00-D7A3
 """);
 
-    /** The non-ASCII characters of the productions Digit, CombiningChar and Extender. */
+    /**
+     * The further non-ASCII characters that may follow the first character of a name: those of the productions Digit,
+     * CombiningChar and Extender in the XML 1.0 grammar.
+     */
     private static final BitSet FOLLOWING = ranges("""
             00B7 02D0-02D1 0300-0345 0360-0361 0387 0483-0486 0591-05A1 05A3-05B9 05BB-05BD 05BF 05C1-05C2 05C4
             0640 064B-0652 0660-0669 0670 06D6-06E4 06E7-06E8 06EA-06ED 06F0-06F9 0901-0903 093C 093E-094D

@@ -41,14 +41,14 @@ public final class XmlWriter {
     }
 
     /**
-     * Writes an element. The XML namespace is never declared. Its elements use the prefix {@code xml}, and their
-     * children keep the outer default namespace.
+     * Writes an element. An element in the reserved {@code xml} namespace is written with the prefix {@code xml} and
+     * without a declaration, so its children keep the outer default namespace.
      */
     private static void write(StringBuilder out, Element element, String outer) {
         boolean ofXml = element.namespace().equals(Namespaces.XML);
         String local = XmlNames.legal(element.name());
         String name = ofXml ? "xml:" + local : local;
-        // No element may be in the namespace that is reserved for declarations.
+        // The xmlns namespace is reserved for declarations, so an element in it is written without a namespace.
         String inner = ofXml ? outer : element.namespace().equals(Namespaces.XMLNS) ? "" : element.namespace();
         out.append('<').append(name);
         if (!inner.equals(outer)) {
@@ -71,8 +71,8 @@ public final class XmlWriter {
     }
 
     /**
-     * Writes the attributes. Namespaced attributes get the generated prefixes {@code ns1}, {@code ns2} and so on,
-     * except for the prefix {@code xml}.
+     * Writes the attributes. An attribute in the {@code xml} namespace gets the prefix {@code xml}. Other namespaces
+     * get the generated prefixes {@code ns1}, {@code ns2} and so on.
      */
     private static void writeAttributes(StringBuilder out, Element element) {
         Map<String, String> prefixes = new LinkedHashMap<>();
@@ -194,7 +194,7 @@ public final class XmlWriter {
         }
     }
 
-    /** Returns what to write for a character below the surrogate range, or null if it stands for itself. */
+    /** Returns the escaped form of a character below the surrogate range, or null if it needs no escaping. */
     static @Nullable String escaped(char c, boolean attribute) {
         return switch (c) {
             case '<' -> "&lt;";

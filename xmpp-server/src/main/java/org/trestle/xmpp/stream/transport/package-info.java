@@ -1,5 +1,6 @@
 /**
- * The parts that the stream transports share, such as output batching and input backpressure. Transports know no protocol.
+ * The parts that the stream transports share, such as output batching and input backpressure. Transports are
+ * independent of the protocol, client or component, that they carry.
  */
 @NullMarked
 package org.trestle.xmpp.stream.transport;

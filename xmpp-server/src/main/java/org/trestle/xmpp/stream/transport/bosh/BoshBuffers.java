@@ -5,7 +5,10 @@ import org.trestle.cluster.budget.Priority;
 import org.trestle.net.buffer.BufferBudgets;
 import org.trestle.net.buffer.SheddingBudget;
 
-/** Charges the requests and the cached responses of one BOSH session to the budget for input buffers. Used on the session's loop. */
+/**
+ * Counts the memory of one BOSH session's requests and cached responses against the node's limit for input buffers.
+ * Confined to the session's event loop.
+ */
 final class BoshBuffers {
     private final BoshWindow window;
     private final SheddingBudget.Account requests;
@@ -27,14 +30,15 @@ final class BoshBuffers {
     }
 
     /**
-     * Updates the memory that is charged to the budget.
+     * Updates the memory that this session counts against the node's limit for input buffers.
      *
-     * @param otherBytes the size of the output that is buffered before login, when there is no XMPP session to charge
-     *     it to
+     * @param otherBytes the size of the output that is buffered before login. It is counted here because no XMPP
+     *     session exists yet to account for it.
      */
     void update(long otherBytes) {
         requests.set(BufferBudgets.inputCharge(window.bytes() + otherBytes), priority);
-        // A session rarely needs its response cache, so the cache is discarded first when memory is short.
+        // Give the response cache the lowest priority, so that it is discarded first when memory is short. A session
+        // rarely needs it.
         cache.set(BufferBudgets.inputCharge(window.responseCache().bytes()), Priority.UNAUTHENTICATED);
     }
 

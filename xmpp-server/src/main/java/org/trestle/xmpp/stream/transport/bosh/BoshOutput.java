@@ -53,13 +53,15 @@ final class BoshOutput {
         return drained;
     }
 
-    /** Discards the output and stops charging memory for it. */
+    /** Discards the buffered output, and reports its memory as freed. */
     void close() {
         closed = true;
         drain();
     }
 
-    /** Moves the charge for the buffer to this listener. */
+    /**
+     * Reports the buffer's memory to {@code next} from now on. The previous listener is told that its share is zero.
+     */
     void watch(BufferListener next) {
         if (listener != null) {
             listener.heapOutput(0);

@@ -27,7 +27,7 @@ record BoshParameters(long first, int waitSeconds, int hold, boolean acknowledge
     /** The maximum time without any request, in seconds. */
     static final int INACTIVITY_SECONDS = 60;
 
-    /** The maximum pause that a client may request (section 10), in seconds. */
+    /** The longest pause that a client may request (XEP-0124 10), in seconds. */
     static final int MAX_PAUSE_SECONDS = 120;
 
     /** The minimum interval between the empty requests of a polling client, in seconds. */

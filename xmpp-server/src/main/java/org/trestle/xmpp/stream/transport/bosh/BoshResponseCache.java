@@ -65,7 +65,7 @@ final class BoshResponseCache {
         return bytes;
     }
 
-    /** Frees the cache. The session continues unless the client repeats a request. */
+    /** Empties the cache. If the client then repeats a request whose response was cached, the session ends. */
     void clear() {
         responses.clear();
     }

@@ -34,13 +34,14 @@ public final class BoshResponses {
         return whole;
     }
 
-    /** Returns a response that terminates the session with a condition from section 17.2. */
+    /** Returns a response that terminates the session with a terminal binding condition (XEP-0124 17.2). */
     public static byte[] terminate(String condition) {
         return body(" type='terminate' condition='" + condition + "'", null);
     }
 
     /**
-     * Maps a stream error to a terminal binding condition. Some stream errors have a direct equivalent (section 17.2).
+     * Maps a stream error to a terminal binding condition (XEP-0124 17.2). An error without a direct equivalent becomes
+     * {@code remote-stream-error}.
      */
     static String condition(StreamError error) {
         return switch (error.condition()) {

@@ -55,7 +55,10 @@ public final class BoshTransport implements StreamTransport {
     private @Nullable String domain;
     private String attributes = "";
 
-    /** The attributes that report a response that the client has missed (XEP-0124 9.2). A new report replaces an unsent one. */
+    /**
+     * The {@code report} and {@code time} attributes for the next response, which tell the client that it has missed an
+     * earlier response (XEP-0124 9.2). Empty if there is nothing to report. A new report replaces an unsent one.
+     */
     private String report = "";
 
     private boolean ending;
@@ -191,7 +194,10 @@ public final class BoshTransport implements StreamTransport {
         return true;
     }
 
-    /** Answers all held requests with empty bodies, because a pausing client might not receive any payload. */
+    /**
+     * Starts a pause that the client has requested (XEP-0124 10). All held requests are answered with empty bodies,
+     * because a pausing client might not receive any payload.
+     */
     private void pause(long seconds) {
         inactivitySeconds = seconds;
         while (window.held() > 0) {
@@ -215,7 +221,7 @@ public final class BoshTransport implements StreamTransport {
         abort();
     }
 
-    // Output.
+    // The following methods send output in responses.
 
     private void scheduleFlush() {
         if (!flushPlanned) {
@@ -257,7 +263,7 @@ public final class BoshTransport implements StreamTransport {
                 || window.held() > parameters.hold();
     }
 
-    /** Whether the oldest held request is still being read. */
+    /** Returns whether the elements in the oldest held request are still being processed. */
     private boolean isBusy() {
         BoshWindow.Request oldest = window.oldest();
         BoshWindow.Request read = current;
@@ -278,7 +284,10 @@ public final class BoshTransport implements StreamTransport {
         window.answer(body, lastActivityNanos);
     }
 
-    /** Schedules the single timeout: for answering the held request, or else for the arrival of the next request. */
+    /**
+     * Schedules the session's only timer. If a request is held, the timer answers it when the wait time is over.
+     * Otherwise it ends the session after the inactivity timeout.
+     */
     private void scheduleTimeout() {
         cancel();
         chargeBuffers();
@@ -406,7 +415,7 @@ public final class BoshTransport implements StreamTransport {
         });
     }
 
-    // State and flow control.
+    // The following methods report the transport's state and control its input.
 
     @Override
     public EventLoop loop() {

@@ -33,7 +33,10 @@ public final class BoshWindow {
     private final Deque<Request> held = new ArrayDeque<>();
     private final BoshResponseCache responseCache;
     private long next;
-    /** The expected hash of the next key (15.4), or null if the client uses no key sequence. */
+    /**
+     * The value that the SHA-1 hash of the next request's key must have (XEP-0124 15.4), or null if the client uses no
+     * key sequence.
+     */
     private @Nullable String key;
 
     /**
@@ -44,14 +47,14 @@ public final class BoshWindow {
         this.next = first;
         this.maxRequests = maxRequests;
         this.responseCache = new BoshResponseCache(
-                maxRequests + 1); // The cache has room for one additional request, which may be a pause.
+                maxRequests + 1); // One more than the limit, because a client may send an extra request to pause.
     }
 
     /** Adds a request. Returns false if its ID is outside the window or its key is wrong. */
     boolean add(Request call) {
         long rid = call.rid();
         if (rid >= next) {
-            // One additional request is allowed if it pauses or terminates the session (section 11).
+            // One request beyond the limit is allowed if it pauses or terminates the session (XEP-0124 11).
             if (rid
                     >= next
                             + maxRequests
@@ -83,7 +86,10 @@ public final class BoshWindow {
         return found;
     }
 
-    /** Returns the next request in order and holds it from now on. Returns null if it has not arrived. */
+    /**
+     * Returns the request with the next request ID and adds it to the held requests. Returns null if that request has
+     * not arrived yet.
+     */
     @Nullable
     public Request next() {
         Request call = early.remove(next);
@@ -114,7 +120,10 @@ public final class BoshWindow {
         }
     }
 
-    /** Returns the {@code ack} attribute (section 9) for the response to the oldest held request. */
+    /**
+     * Returns the {@code ack} attribute (XEP-0124 9) for the response to the oldest held request, or an empty string if
+     * none is needed.
+     */
     String acknowledgement() {
         long last = next - 1;
         while (early.containsKey(last + 1)) {
@@ -128,7 +137,7 @@ public final class BoshWindow {
         return responseCache;
     }
 
-    /** Returns the memory that the early and the held requests occupy. */
+    /** Returns the memory of the held requests and of those that wait for their turn to be processed. */
     long bytes() {
         long bytes = 0;
         for (Request call : early.values()) {

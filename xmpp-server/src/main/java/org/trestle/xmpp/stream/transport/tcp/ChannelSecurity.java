@@ -60,7 +60,8 @@ final class ChannelSecurity implements TransportSecurity {
     }
 
     /**
-     * Refuses if plaintext is buffered, because it must not be mistaken for input that TLS protected (RFC 6120 5.4).
+     * Sends {@code <proceed/>} and starts TLS. Returns false instead if plaintext input is still buffered, because that
+     * input must not be mistaken for TLS-protected data (RFC 6120 5.4).
      */
     @Override
     public boolean startTls(@Nullable String domain) {
@@ -74,7 +75,10 @@ final class ChannelSecurity implements TransportSecurity {
         return true;
     }
 
-    /** Must not be called during a TLS handshake. */
+    /**
+     * Returns the properties of the connection that SASL needs, such as channel bindings and client certificates. Must
+     * not be called during a TLS handshake.
+     */
     @Override
     public SaslChannel sasl(boolean plainAllowed) {
         InetAddress peer = connection.peer().client().getAddress();
@@ -94,7 +98,8 @@ final class ChannelSecurity implements TransportSecurity {
                 true,
                 plainAllowed,
                 new TlsBindings(session, exporterSecret),
-                // Asking for a certificate that was not requested would throw an exception in every login.
+                // Read client certificates only if the server has asked for them. Otherwise the lookup would throw an
+                // exception on every login.
                 tls.engine().getWantClientAuth() || tls.engine().getNeedClientAuth()
                         ? certificates(session)
                         : List.of(),

@@ -19,11 +19,15 @@ import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamXml;
 
 /**
- * Refuses clients on the listening channel while the handshake queue is full. The connection never gets a pipeline or an event loop,
- * which keeps a refusal far cheaper than a login. Without a native transport, the stream refuses the client instead.
+ * Refuses new clients directly on the listening channel while the queue of login handshakes is full. A refused
+ * connection never gets a pipeline or an event loop, which keeps a refusal far cheaper than a login. This needs a
+ * native netty transport; without one, the client is refused later, when its stream starts.
  */
 final class OverloadRefusalHandler extends ChannelInboundHandlerAdapter {
-    /** A whole stream that only reports the overload (RFC 6120 4.9.1.2). Nothing is authenticated with its ID. */
+    /**
+     * A complete XMPP stream that contains only the overload error (RFC 6120 4.9.1.2). Its stream ID can be a constant,
+     * because no authentication uses it.
+     */
     private static final byte[] STREAM = (StreamXml.open(ServerHeader.toClient("overloaded", null, null))
                     + StreamXml.error(StreamError.OVERLOADED)
                     + StreamXml.END)
@@ -38,9 +42,9 @@ final class OverloadRefusalHandler extends ChannelInboundHandlerAdapter {
     private final ByteBuffer alert;
 
     /**
-     * The number of connections that were admitted in the current batch of accepted connections; {@link #passedBefore}
-     * holds the number for the previous batch. These connections may not have reached the handshake queue yet. Without
-     * the counts, a whole batch would be admitted when the queue has only one free slot.
+     * The number of connections let through in the current accept batch; {@link #passedBefore} is the number for the
+     * previous batch. These connections may not have reached the handshake queue yet, so they are added to its length.
+     * Otherwise a whole batch would be let through when the queue has only one free slot.
      */
     private int passed;
 
@@ -53,7 +57,9 @@ final class OverloadRefusalHandler extends ChannelInboundHandlerAdapter {
         this.alert = ByteBuffer.allocateDirect(bytes.readableBytes()).put(bytes.nioBuffer());
     }
 
-    /** Returns the refusal for a connection that already has a pipeline but no stream. */
+    /**
+     * Returns a complete XMPP stream with the overload error, for refusing a connection that already has a pipeline.
+     */
     static ByteBuf stream() {
         return Unpooled.wrappedBuffer(STREAM);
     }
@@ -85,7 +91,8 @@ final class OverloadRefusalHandler extends ChannelInboundHandlerAdapter {
 
     private void refuse(Channel client, FileDescriptor socket) {
         try {
-            // Closing a socket with unread input would reset the connection, and the client might not see the error.
+            // Read the client's first bytes. They show whether it speaks TLS, and closing a socket with unread input
+            // would reset the connection before the client has seen the error.
             boolean tls = socket.read(input, 0, MAX_FIRST_BYTES) > 0 && input.get(0) == TlsRefusal.HANDSHAKE_RECORD;
             ByteBuffer answer = tls ? alert : stream;
             socket.write(answer, 0, answer.capacity());

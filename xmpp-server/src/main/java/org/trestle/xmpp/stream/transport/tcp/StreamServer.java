@@ -137,8 +137,9 @@ public final class StreamServer {
             if (connections.proxies().isProxy(socket)) {
                 awaitHeader(channel, socket);
             } else {
-                // This peer is not a trusted load balancer. The handler only rejects a PROXY protocol header from it,
-                // so that the log explains why a load balancer that is not configured as trusted does not work.
+                // The peer is not a trusted load balancer, so this handler only rejects a PROXY protocol header. It
+                // logs the rejection, which helps an operator who has forgotten to configure a load balancer as
+                // trusted.
                 channel.pipeline().addLast(proxyHandler(socket, same -> {}));
                 enter(new Connection(channel, socket, false));
             }
@@ -214,7 +215,7 @@ public final class StreamServer {
      * @param peer the peer, as reported by a trusted proxy if there is one
      */
     public void adopt(Channel channel, ConnectionPeer peer) {
-        if (channel.isActive()) { // A stream on a closed channel would never learn that it has ended.
+        if (channel.isActive()) { // Ignore a closed channel: its stream would never get the close event.
             channel.config().setWriteBufferWaterMark(initializer.limits.waterMark());
             initializer.enter(new Connection(channel, peer, true));
         }

@@ -100,7 +100,7 @@ final class WebSocketFrameParser {
         if (rest) {
             return violation("a frame must contain only one element");
         }
-        tokenizer.next(); // A call that finds no further token makes the tokenizer release its buffer.
+        tokenizer.next(); // This call returns no token, but makes the tokenizer release its buffer.
         StartTag tag = child.tag();
         if (tag.is("close", FRAMING)) {
             return new Token.Close();

@@ -108,7 +108,7 @@ public final class WebSocketTransport extends ChannelInboundHandlerAdapter imple
         context().channel().config().setAutoRead(on);
     }
 
-    // Channel events.
+    // The following methods handle netty channel events.
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
@@ -175,7 +175,7 @@ public final class WebSocketTransport extends ChannelInboundHandlerAdapter imple
         }
     }
 
-    // Output.
+    // The following methods send output.
 
     /** Sends the stream header. Nothing may precede {@code <open}, because some clients match the raw text. */
     @Override
@@ -211,7 +211,10 @@ public final class WebSocketTransport extends ChannelInboundHandlerAdapter imple
         output.flushBatch();
     }
 
-    /** Sends a ping, which every browser answers automatically, because whitespace is not a valid frame (RFC 7395 3.8). */
+    /**
+     * Sends a WebSocket ping, which every browser answers automatically. A whitespace keepalive is not allowed on a
+     * WebSocket (RFC 7395 3.8).
+     */
     @Override
     public void keepAlive() {
         output.flushBatch();
@@ -264,7 +267,7 @@ public final class WebSocketTransport extends ChannelInboundHandlerAdapter imple
         output.watchBuffers(watch);
     }
 
-    // State and flow control.
+    // The following methods report the transport's state and control its input.
 
     @Override
     public EventLoop loop() {
