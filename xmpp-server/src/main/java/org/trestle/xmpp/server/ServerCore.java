@@ -388,7 +388,8 @@ final class ServerCore {
     void closeRouter(boolean nodeStopping) {
         router.close(); // Close this before the features, which returned stanzas still need.
         if (!nodeStopping) {
-            failover.close(); // If the node is stopping, replication stays on, because stanzas can still arrive for its sessions.
+            // If the node is stopping, replication stays on, because stanzas can still arrive for its sessions.
+            failover.close();
         }
         features.close(nodeStopping);
         guests.close();

@@ -255,8 +255,8 @@ public final class SessionPresence {
         if (Arrays.equals(attributes, published) && interests.length == 0) {
             return CompletableFuture.completedFuture(null);
         }
-        published =
-                attributes; // Publish the filter even if it is unchanged, because the caller may be retrying a failed update.
+        // Publish the filter even if it is unchanged, because the caller may be retrying a failed update.
+        published = attributes;
         return sessions.publish(session, attributes);
     }
 

@@ -193,7 +193,8 @@ public final class InboundAckTracker implements InboundCounter {
         pendingCommits.whenSettled(() -> host.afterBarrier(() -> {
             barrierInProgress = false;
             if (host.isSuperseded()) {
-                return; // Acknowledge nothing: commits may have failed silently, so the client must resend these stanzas.
+                // Acknowledge nothing: commits may have failed silently, so the client must resend these stanzas.
+                return;
             }
             boolean withoutReplica = !host.isReplicated() || !host.hasStandby();
             raiseCounts(withoutReplica ? count : replicatedCount, count);

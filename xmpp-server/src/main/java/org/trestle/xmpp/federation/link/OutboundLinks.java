@@ -268,7 +268,8 @@ public final class OutboundLinks implements RemoteDomains {
             DomainPair pair = DomainPair.ofOutbound(stanza.stanza());
             if (kind == LinkFrame.APPEND) {
                 execute(() -> link(pair).replicateAppend(from, stanza));
-            } else if (!senderLost) { // Stanzas forwarded by a lost node are dropped, because its clients will resend them.
+            } else if (!senderLost) {
+                // Stanzas forwarded by a lost node are dropped, because its clients will resend them.
                 execute(() -> link(pair).forwarded(stanza));
             }
         } else if (kind != null) {

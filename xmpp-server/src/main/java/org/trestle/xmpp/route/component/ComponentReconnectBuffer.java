@@ -102,7 +102,8 @@ final class ComponentReconnectBuffer implements Directory.Listener {
             return false;
         }
         if (!isReconnecting(domain) && !queue.isBlocked) {
-            release(key, false); // The component has reconnected in the meantime, so nothing else would release the queue.
+            // The component has reconnected in the meantime, so nothing else would release the queue.
+            release(key, false);
         }
         return true;
     }

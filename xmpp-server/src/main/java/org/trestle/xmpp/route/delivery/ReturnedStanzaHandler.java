@@ -125,7 +125,9 @@ public final class ReturnedStanzaHandler {
         Stanza stanza = routed.stanza();
         boolean isRepeatable = stanza instanceof Presence || (stanza instanceof Iq iq && !iq.isRequest());
         if (returnedFrame.acknowledged() && routed.number() == 0 && !isRepeatable) {
-            return; // Do not resend: the stanza has most probably arrived, and without a sequence number the recipient could not detect a duplicate.
+            // Do not resend: the stanza has most probably arrived, and without a sequence number the recipient could
+            // not detect a duplicate.
+            return;
         }
         Envelope rerouted = new Envelope(stanza, null, 1, routed.session(), routed.number());
         if (!delivery.deliverTo(session, routed.recipient(), rerouted)) {
