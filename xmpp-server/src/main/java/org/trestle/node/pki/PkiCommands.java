@@ -161,8 +161,7 @@ public final class PkiCommands implements Capability {
         String name = EncryptedKeys.unlockedName(file, EncryptedKeys.KEY);
         if (name == null) {
             // This call throws a more specific error if the file does not contain a key.
-            EncryptedKeys.unlock(
-                    file, new char[0]);
+            EncryptedKeys.unlock(file, new char[0]);
             throw new ConsoleException(file.name() + " is not locked");
         }
         EncryptedKeys.Unlocked unlocked = EncryptedKeys.unlockWithoutPassword(file);

@@ -282,8 +282,7 @@ public final class ConsoleClient {
 
     // The null check of System.console() is needed: with -Djdk.console=java.base, which the launcher sets, it returns
     // null without a terminal.
-    @SuppressWarnings(
-            "SystemConsoleNull")
+    @SuppressWarnings("SystemConsoleNull")
     static byte[] ask(String prompt) throws TerminalException {
         // The console reads its encoding once, when it is first created. The name of the property depends on the Java
         // version.

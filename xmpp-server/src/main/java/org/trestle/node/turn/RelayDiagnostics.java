@@ -57,8 +57,7 @@ final class RelayDiagnostics {
             for (ProbeReport probed : turn.probe(first.name(), other.name(), List.of(Protocol.UDP))) {
                 if (probed.verdict().outcome() != Outcome.RELAYED) {
                     // Report only the first failed probe, because each further probe would take just as long to fail.
-                    return List.of(broken(
-                            probed, other));
+                    return List.of(broken(probed, other));
                 }
             }
         }

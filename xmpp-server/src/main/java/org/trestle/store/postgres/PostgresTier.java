@@ -191,8 +191,7 @@ public final class PostgresTier implements ArchiveTier, AutoCloseable {
             if (cluster.serving() && work(settings, started)) {
                 // While more work is waiting, pause for half as long as this step took, which leaves a third of the
                 // time to clients.
-                pause = Duration.ofNanos(
-                        (timers.nanos() - started) / 2);
+                pause = Duration.ofNanos((timers.nanos() - started) / 2);
             }
         } catch (StoreException incomplete) {
             // This node's store is incomplete, or the node has no quorum. Both have their own alarms, so just retry

@@ -53,8 +53,7 @@ final class WebSessionStore {
     private final InstantSource clock;
     private final SecureRandom random = new SecureRandom();
     // The sessions stored only on this node, in insertion order, which is also the order of expiry.
-    private final Map<String, Session> localSessions =
-            new LinkedHashMap<>();
+    private final Map<String, Session> localSessions = new LinkedHashMap<>();
 
     /**
      * A login session.

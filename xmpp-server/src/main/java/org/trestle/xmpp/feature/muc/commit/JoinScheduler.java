@@ -80,8 +80,7 @@ public final class JoinScheduler {
         Runnable unlessClosed = () -> {
             if (sender.isClosed()) {
                 // Skip the join: the sender's session has ended, so its occupant would never be removed.
-                completed.complete(
-                        null);
+                completed.complete(null);
             } else {
                 attempt.run();
             }

@@ -108,8 +108,7 @@ public final class RoomCleanup implements AutoCloseable {
         synchronized (lock) {
             // Also recheck the rooms whose cleanup failed here. Another node may have removed them since, and the alarm
             // must then be cleared.
-            addresses.addAll(
-                    failed);
+            addresses.addAll(failed);
             enqueue(addresses, Duration.ZERO);
         }
     }

@@ -205,8 +205,7 @@ final class RoomMessageHandler {
         boolean isAdmin = room.affiliation(from).atLeast(Affiliation.ADMIN);
         // Administrators may always invite, even from outside the room. Other occupants may not invite to a meeting
         // whose lobby is on (a members-only meeting), because the invitee would bypass the lobby.
-        Occupant sender =
-                isAdmin ? live.occupantOf(session) : sender(live, session);
+        Occupant sender = isAdmin ? live.occupantOf(session) : sender(live, session);
         boolean hasLobby = room.config().membersOnly() && store.rules(live).areMeetings();
         RoomException.when(
                 !isAdmin && (!room.config().allowInvites() || hasLobby),

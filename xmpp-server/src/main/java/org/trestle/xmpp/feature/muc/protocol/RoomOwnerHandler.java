@@ -86,8 +86,7 @@ final class RoomOwnerHandler {
         Room now = RoomConfigForm.read(form, room, store.archive().isSupported(live));
         RoomRules rules = store.rules(live);
         for (String owner : room.affiliations().keySet()) {
-            if (rules.isRequired(Jid.of(
-                    owner))) {
+            if (rules.isRequired(Jid.of(owner))) {
                 // A user that the meeting depends on, such as the Jitsi focus, stays an owner even if the form omits
                 // it.
                 now = now.with(owner, Affiliation.OWNER);

@@ -127,8 +127,7 @@ public final class RoomPresenceHandler {
             admit(live, room, from, nick, x);
             if (room.config().membersOnly() && !room.affiliation(from).atLeast(Affiliation.MEMBER)) {
                 // A non-member who was admitted by password becomes a member.
-                room = room.with(
-                        from.bare().toString(), Affiliation.MEMBER);
+                room = room.with(from.bare().toString(), Affiliation.MEMBER);
             }
         }
         Occupant holder = live.byNickname(nick);

@@ -151,18 +151,15 @@ public final class RoomStanzaDispatcher {
                     !(to instanceof FullJid), Condition.JID_MALFORMED, "a nickname is required: room@service/nickname");
             FullJid as = (FullJid) to;
             if (missedRemoval(presence, as, sender)) {
-                committer.inOrder(
-                        presence,
-                        sender,
-                        () -> {
-                            // Check again, because the sender's earlier requests have now finished, and one of them may
-                            // have joined the room.
-                            if (missedRemoval(presence, as, sender)) {
-                                sender.deliver(RoomPresenceHandler.gone(as, from(presence)), null);
-                            } else {
-                                available(presence, as, sender);
-                            }
-                        });
+                committer.inOrder(presence, sender, () -> {
+                    // Check again, because the sender's earlier requests have now finished, and one of them may
+                    // have joined the room.
+                    if (missedRemoval(presence, as, sender)) {
+                        sender.deliver(RoomPresenceHandler.gone(as, from(presence)), null);
+                    } else {
+                        available(presence, as, sender);
+                    }
+                });
             } else {
                 available(presence, as, sender);
             }
@@ -271,8 +268,7 @@ public final class RoomStanzaDispatcher {
                     || (sender instanceof ClientSession session
                             && session.management().inbound().hasRecentlyMigrated());
             // Read the sequence number now, because it is available only while this stanza is being routed.
-            int number =
-                    sender.sequenceNumber();
+            int number = sender.sequenceNumber();
             if (sender instanceof ClientSession session
                     && session.management().inbound().wasCommitted(number)) {
                 return;

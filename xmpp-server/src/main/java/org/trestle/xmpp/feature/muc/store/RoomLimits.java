@@ -97,8 +97,7 @@ public final class RoomLimits {
         if (!rules.areMeetings() && !temporary && room.affiliation(user).atLeast(Affiliation.ADMIN)) {
             max += EXTRA_ADMINISTRATORS;
         } else if (temporary && !quota.isChargedToAnonymous(live)) {
-            max -= max
-                    / 10; // Anonymous users and guests may fill only 90% of a room that an account created.
+            max -= max / 10; // Anonymous users and guests may fill only 90% of a room that an account created.
         }
         long present = rules.areMeetings()
                 ? live.occupants().stream()

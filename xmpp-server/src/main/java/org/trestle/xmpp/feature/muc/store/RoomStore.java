@@ -409,9 +409,7 @@ public final class RoomStore {
     List<Row> history(LiveRoom live) {
         // Read the hidden keys before the rows. A key stops being hidden when its row is deleted, so the opposite order
         // could return a rejected message.
-        Set<String> hidden =
-                rejectedMessages
-                        .keys();
+        Set<String> hidden = rejectedMessages.keys();
         List<Row> rows = new ArrayList<>(tables.rows(EVENTS, live.address() + "/"));
         rows.removeIf(row -> row.key().endsWith("/" + TRANSIENT_SUFFIX) || hidden.contains(row.key()));
         return rows;
