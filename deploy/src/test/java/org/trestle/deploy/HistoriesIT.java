@@ -28,9 +28,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.trestle.deploy.bridge.ArchiveReader;
-import org.trestle.deploy.bridge.OperatorWrites;
-import org.trestle.deploy.bridge.RoamingUser;
-import org.trestle.deploy.bridge.RoomVisitor;
+import org.trestle.deploy.bridge.JidConflictSimulator;
+import org.trestle.deploy.bridge.JoinLeaveRoomClient;
+import org.trestle.deploy.bridge.OperatorWriteSimulator;
 import org.trestle.deploy.bridge.UserTraffic;
 import org.trestle.deploy.history.HistoryEvent.EventType;
 import org.trestle.deploy.history.HistoryFile;
@@ -69,8 +69,8 @@ final class HistoriesIT {
     private Fault.Environment scene;
     private HistoryFile history;
     private UserTraffic userTraffic;
-    private RoamingUser rover;
-    private OperatorWrites writes;
+    private JidConflictSimulator rover;
+    private OperatorWriteSimulator writes;
 
     @BeforeEach
     void form() throws Exception {
@@ -130,8 +130,9 @@ final class HistoriesIT {
                 .map(node -> new InetSocketAddress(node.address(), node.clientPort()))
                 .toList();
         userTraffic = closing.add(new UserTraffic(passwords, ROOM, clients, line -> {}, history));
-        rover = closing.add(new RoamingUser("rover@" + TestCluster.DOMAIN, "password of rover", clients, history));
-        writes = new OperatorWrites(
+        rover = closing.add(
+                new JidConflictSimulator("rover@" + TestCluster.DOMAIN, "password of rover", clients, history));
+        writes = new OperatorWriteSimulator(
                 cluster.nodes().stream().map(NodeProcess::directory).toList(), Duration.ofMillis(500), history);
         return new Rollback(
                 visitor(cluster, "dave", clients),
@@ -140,10 +141,10 @@ final class HistoriesIT {
                 history);
     }
 
-    private RoomVisitor visitor(TestCluster cluster, String name, List<InetSocketAddress> nodes) {
+    private JoinLeaveRoomClient visitor(TestCluster cluster, String name, List<InetSocketAddress> nodes) {
         cluster.addUser(name, "password of " + name);
         return closing.add(
-                new RoomVisitor(name + "@" + TestCluster.DOMAIN, "password of " + name, ROOM, nodes, history));
+                new JoinLeaveRoomClient(name + "@" + TestCluster.DOMAIN, "password of " + name, ROOM, nodes, history));
     }
 
     @AfterEach

@@ -7,7 +7,7 @@ import java.util.Locale;
 import java.util.Random;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.trestle.auth.prep.Prepared;
+import org.trestle.auth.prep.CredentialNormalizer;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 
@@ -77,7 +77,7 @@ final class JidNormalizationTest {
 
     private static @Nullable String asAccountsSee(String text) {
         try {
-            return Prepared.bareJid(text);
+            return CredentialNormalizer.bareJid(text);
         } catch (IllegalArgumentException refused) {
             return null;
         }

@@ -3,12 +3,12 @@ package org.trestle.deploy;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import org.trestle.deploy.bridge.RoomVisitor;
+import org.trestle.deploy.bridge.JoinLeaveRoomClient;
 import org.trestle.deploy.history.HistoryEvent.EventType;
 import org.trestle.deploy.history.HistoryFile;
 
 /** Rolls a running cluster back to a backup, after {@code leaver} has left a room and {@code joiner} has joined it. */
-record Rollback(RoomVisitor leaver, RoomVisitor joiner, Path directory, HistoryFile history) {
+record Rollback(JoinLeaveRoomClient leaver, JoinLeaveRoomClient joiner, Path directory, HistoryFile history) {
 
     void run(NodeProcess node) throws IOException, InterruptedException {
         join(leaver);
@@ -27,12 +27,12 @@ record Rollback(RoomVisitor leaver, RoomVisitor joiner, Path directory, HistoryF
         leave(joiner);
     }
 
-    private static void join(RoomVisitor visitor) {
+    private static void join(JoinLeaveRoomClient visitor) {
         visitor.join();
         Await.untilTrue(Await.TIMEOUT, () -> "the visitor reads the room", visitor::isReading);
     }
 
-    private static void leave(RoomVisitor visitor) {
+    private static void leave(JoinLeaveRoomClient visitor) {
         visitor.leave();
         long now = System.nanoTime();
         Await.untilTrue(Await.TIMEOUT, () -> "the visitor has left", () -> visitor.isAcknowledgedSince(now));

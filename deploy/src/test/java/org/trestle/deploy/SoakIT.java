@@ -28,7 +28,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.trestle.deploy.bridge.BridgeTraffic;
 import org.trestle.deploy.bridge.MessageFlow;
-import org.trestle.deploy.bridge.OperatorWrites;
+import org.trestle.deploy.bridge.OperatorWriteSimulator;
 
 /**
  * Runs user, call bridge and operator traffic while nodes are stopped, killed, paused and partitioned. The nodes have
@@ -53,7 +53,7 @@ final class SoakIT {
     private TestCluster cluster;
     private Namespaces network;
     private BridgeTraffic bridges;
-    private OperatorWrites writes;
+    private OperatorWriteSimulator writes;
 
     @BeforeEach
     void form() throws Exception {
@@ -79,7 +79,7 @@ final class SoakIT {
         List<InetSocketAddress> ports =
                 Stream.of(1, 2, 3).map(cluster::components).toList();
         bridges = closing.add(new BridgeTraffic(secrets, ports, line -> {}));
-        writes = new OperatorWrites(
+        writes = new OperatorWriteSimulator(
                 cluster.nodes().stream().map(NodeProcess::directory).toList(), Duration.ofMillis(WRITES_MILLIS));
     }
 

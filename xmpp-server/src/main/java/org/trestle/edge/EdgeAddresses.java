@@ -8,10 +8,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.trestle.edge.protocol.EdgeProfile;
+import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.node.ports.ListenAddresses;
 import org.trestle.node.ports.PortCheck;
-import org.trestle.node.settings.TurnState;
+import org.trestle.node.settings.LocalTurnSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.turn.RelayAddressPlanner;
 import org.trestle.node.turn.RelayPlan;
@@ -48,7 +48,7 @@ public final class EdgeAddresses {
                             .thenComparing(address -> address.equals(edge.inner())))
                     .orElse(InetAddress.getLoopbackAddress());
         }
-        TurnState state = TurnState.AS_CONFIGURED
+        LocalTurnSettings state = LocalTurnSettings.AS_CONFIGURED
                 .withListen(listen)
                 .withPublicAddress(outside == null ? null : NetUtil.toAddressString(outside));
         String preferred = NetUtil.toAddressString(outer);
@@ -69,9 +69,9 @@ public final class EdgeAddresses {
         }
     }
 
-    static EdgeProfile profile(EdgeConfig edge, RelayPlan plan) {
+    static AdvertisedEdgeConfig profile(EdgeConfig edge, RelayPlan plan) {
         TurnConfig turn = plan.config();
-        return new EdgeProfile(
+        return new AdvertisedEdgeConfig(
                 plan.advertisedAddress(),
                 edge.httpsPort(),
                 edge.clientPort(),

@@ -8,7 +8,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.trestle.edge.protocol.EdgeProfile;
+import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.config.Options;
 import org.trestle.turn.policy.IpNetwork;
@@ -51,7 +51,7 @@ public record EdgeConfig(
                 options.portOr(EDGE + "http", 0),
                 options.portOr(EDGE + "server", 0),
                 options.list(EDGE + "proxies", "a list of networks, such as [\"10.1.0.0/16\"]", IpNetwork::of),
-                options.duration(EDGE + "timeout", EdgeProfile.MIN_TIMEOUT, EdgeProfile.MAX_TIMEOUT),
+                options.duration(EDGE + "timeout", AdvertisedEdgeConfig.MIN_TIMEOUT, AdvertisedEdgeConfig.MAX_TIMEOUT),
                 options.count(EDGE + "limits.connections", 1, MAX_COUNT),
                 options.count(EDGE + "limits.pending-per-address", 1, MAX_COUNT));
         InetAddress outside = config.publicAddress();

@@ -16,7 +16,7 @@ import org.trestle.edge.protocol.EdgePolicy;
 import org.trestle.edge.protocol.EdgeReport.Activity;
 import org.trestle.edge.protocol.EdgeReport.RelayRefusals;
 import org.trestle.edge.protocol.EdgeReport.RelayState;
-import org.trestle.net.ServerKeys;
+import org.trestle.net.SniKeyManager;
 import org.trestle.node.turn.NodeRelay;
 import org.trestle.node.turn.RelayPlan;
 import org.trestle.node.turn.TurnService;
@@ -40,13 +40,13 @@ final class EdgeRelay implements LocalRelay, AlternateServers {
     private static final int MAX_REPORTED_CHARS = 400;
 
     private final RelayEventLogger journal = new RelayEventLogger(System::currentTimeMillis);
-    private final ServerKeys keys;
+    private final SniKeyManager keys;
     private volatile EdgePolicy policy = EdgePolicy.NONE;
     private volatile @Nullable NodeRelay relay;
     private volatile String certificateProblem = "";
     private volatile Supplier<List<Activity>> sightings = List::of;
 
-    EdgeRelay(ServerKeys keys) {
+    EdgeRelay(SniKeyManager keys) {
         this.keys = keys;
     }
 

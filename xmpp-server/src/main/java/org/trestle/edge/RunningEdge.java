@@ -22,11 +22,11 @@ import org.slf4j.LoggerFactory;
 import org.trestle.cluster.budget.NodeMemory;
 import org.trestle.edge.forward.Forwarder;
 import org.trestle.edge.forward.ForwarderSettings;
-import org.trestle.edge.protocol.EdgeProfile;
+import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.edge.protocol.EdgeReport;
 import org.trestle.edge.protocol.TunnelIdentity;
 import org.trestle.net.ServerIdentity;
-import org.trestle.net.ServerKeys;
+import org.trestle.net.SniKeyManager;
 import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.node.console.Await;
 import org.trestle.node.diagnostics.log.LogBuffer;
@@ -66,23 +66,24 @@ public final class RunningEdge implements AutoCloseable {
             new ArrayBlockingQueue<>(MAX_QUEUED_DECISIONS),
             new DefaultThreadFactory("edge-enrollment", true));
     private final LogBuffer logBuffer = new LogBuffer();
-    private final EnrollmentGate gate;
-    private final EdgeProfile profile;
+    private final EnrollmentTokenAuthorizer gate;
+    private final AdvertisedEdgeConfig profile;
     private final CertificateValidator validator;
     private final IdentitySource certificateSource;
-    private final ServerKeys keys;
+    private final SniKeyManager keys;
     private final EdgeRelay relay;
     private @Nullable Forwarder forwarder;
 
-    private RunningEdge(EdgeDirectory directory, EdgeProfile profile, TurnConfig turn, CertificateValidator validator)
+    private RunningEdge(
+            EdgeDataDirectory directory, AdvertisedEdgeConfig profile, TurnConfig turn, CertificateValidator validator)
             throws PkiException {
-        this.gate = new EnrollmentGate(directory, worker, Instant::now);
+        this.gate = new EnrollmentTokenAuthorizer(directory, worker, Instant::now);
         this.profile = profile;
         this.validator = validator;
         ServerIdentity selfSigned = selfSigned(profile);
         this.certificateSource = new IdentitySource(new IdentitySource.Dependencies(
                 "the relay's", "turn", null, turn.tls(), () -> selfSigned, validator, Instant::now));
-        this.keys = new ServerKeys(certificateSource.read(null));
+        this.keys = new SniKeyManager(certificateSource.read(null));
         this.relay = new EdgeRelay(keys);
     }
 
@@ -92,7 +93,7 @@ public final class RunningEdge implements AutoCloseable {
      */
     public static RunningEdge start(EdgeConfig config, TurnConfig turn, CertificateValidator validator)
             throws ConsoleException, PkiException, IOException {
-        EdgeDirectory directory = new EdgeDirectory(config.data());
+        EdgeDataDirectory directory = new EdgeDataDirectory(config.data());
         TunnelIdentity identity = directory.identity();
         boolean enrolled = directory.isEnrolled();
         RelayPlan plan = EdgeAddresses.relayPlan(config, turn);
@@ -151,7 +152,7 @@ public final class RunningEdge implements AutoCloseable {
                 .toList();
     }
 
-    private static ServerIdentity selfSigned(EdgeProfile profile) {
+    private static ServerIdentity selfSigned(AdvertisedEdgeConfig profile) {
         String name = profile.turnName().isEmpty() ? profile.publicHost() : profile.turnName();
         Certificates.KeyAndCertificate made =
                 Certificates.selfSigned(CertificateSubject.of(List.of(name)), Instant.now(), new SecureRandom());

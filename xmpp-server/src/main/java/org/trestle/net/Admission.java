@@ -7,7 +7,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.auth.attempts.AddressKey;
+import org.trestle.auth.attempts.IpRateLimitKey;
 import org.trestle.net.admission.HandshakeGate;
 import org.trestle.net.admission.PendingConnections;
 import org.trestle.net.peer.ConnectionPeer;
@@ -98,7 +98,7 @@ public final class Admission {
          * carries. Returns false if that client has reached its limit.
          */
         public boolean chargeTo(ConnectionPeer client) {
-            boolean charged = connection.chargeTo(AddressKey.of(client.client()));
+            boolean charged = connection.chargeTo(IpRateLimitKey.of(client.client()));
             if (!charged) {
                 counters.count(Event.REFUSED_FULL);
                 logLimit("refused a request", client, true);
@@ -139,7 +139,7 @@ public final class Admission {
     public @Nullable Ticket admit(ConnectionPeer peer, Runnable close) {
         // Count a client address separately for each edge (DMZ proxy) that reports it. Edges are not trusted: with a
         // shared count, an edge could report a victim's address until the victim's limit is used up.
-        String address = AddressKey.of(peer.client());
+        String address = IpRateLimitKey.of(peer.client());
         return admit(peer, peer.edge() == null ? address : peer.edge() + "/" + address, close);
     }
 

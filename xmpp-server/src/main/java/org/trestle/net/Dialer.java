@@ -30,7 +30,7 @@ public final class Dialer {
         CompletableFuture<Channel> connected = new CompletableFuture<>();
         ChannelFuture connecting = new Bootstrap()
                 .group(loop)
-                .channel(Transports.socketChannel())
+                .channel(NettyTransportSelector.socketChannel())
                 .option(ChannelOption.CONNECT_TIMEOUT_MILLIS, (int) timeout.toMillis())
                 .option(ChannelOption.TCP_NODELAY, true)
                 .option(ChannelOption.SO_KEEPALIVE, true)

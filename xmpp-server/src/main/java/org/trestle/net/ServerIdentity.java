@@ -40,9 +40,9 @@ public record ServerIdentity(
         return chain.get(0);
     }
 
-    /** Whether the certificate is valid for this host. See {@link HostNames#covers}. */
+    /** Whether the certificate is valid for this host. See {@link SubjectAltNames#covers}. */
     public boolean covers(String host) {
-        return HostNames.covers(certificate(), host);
+        return SubjectAltNames.covers(certificate(), host);
     }
 
     @Override

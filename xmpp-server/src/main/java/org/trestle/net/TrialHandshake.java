@@ -26,7 +26,7 @@ public final class TrialHandshake {
 
     /** Returns the reason why clients could not connect to a server with this identity, or null if they can. */
     public static @Nullable String failure(ServerIdentity identity, ServerTls.Provider provider) {
-        ServerKeys keys = new ServerKeys(identity);
+        SniKeyManager keys = new SniKeyManager(identity);
         SslContext server = null;
         try {
             server = ServerTls.context(keys, keys.needsJdkProvider() ? ServerTls.Provider.JDK : provider);

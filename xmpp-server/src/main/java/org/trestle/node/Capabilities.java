@@ -4,7 +4,7 @@ import java.security.SecureRandom;
 import java.util.ArrayList;
 import java.util.List;
 import org.trestle.auth.accounts.Accounts;
-import org.trestle.auth.accounts.Operators;
+import org.trestle.auth.accounts.OperatorAccountStore;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Membership;
@@ -52,7 +52,7 @@ import org.trestle.node.ports.PortCheck;
 import org.trestle.node.pubsub.PubSubCommands;
 import org.trestle.node.sessions.SessionCommands;
 import org.trestle.node.sessions.SessionQuery;
-import org.trestle.node.settings.NodeState;
+import org.trestle.node.settings.LocalNodeSettings;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.socks.SocksCommands;
@@ -91,7 +91,7 @@ final class Capabilities {
             SharedSettings settings,
             Accounts accounts,
             LdapService ldap,
-            Operators operators,
+            OperatorAccountStore operators,
             CallBridges callBridges,
             SecureRandom random,
             PkiFileResolver files,
@@ -201,7 +201,7 @@ final class Capabilities {
      * Returns the ports whose availability is checked before the node joins its cluster. A node that joined but could
      * not open its ports would only disturb the other nodes.
      */
-    static List<PortCheck.Port> ports(NodeConfig config, NodeState state) throws ConsoleException {
+    static List<PortCheck.Port> ports(NodeConfig config, LocalNodeSettings state) throws ConsoleException {
         List<PortCheck.Port> ports = new ArrayList<>(ClusterConfig.ports(config.listen()));
         ports.addAll(SharedPortService.ports(config.listen()));
         ports.addAll(XmppService.ports(config, state));

@@ -16,8 +16,8 @@ import org.slf4j.LoggerFactory;
 import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.pki.FileChangeDetector;
-import org.trestle.node.settings.NodeState;
-import org.trestle.node.settings.NodeStateManager;
+import org.trestle.node.settings.LocalNodeSettings;
+import org.trestle.node.settings.LocalNodeSettingsManager;
 import org.trestle.node.shell.Utf8Input;
 
 /**
@@ -32,7 +32,7 @@ final class CertificateReloader implements AutoCloseable {
 
     private final NodeOptions options;
     private final TaskMonitor monitor;
-    private final NodeStateManager changes;
+    private final LocalNodeSettingsManager changes;
     private final Runnable renew;
     private final FileChangeDetector watch;
 
@@ -43,8 +43,8 @@ final class CertificateReloader implements AutoCloseable {
         return newThread;
     });
 
-    /** Creates the watcher. {@code renew} reloads all certificates, and runs on the thread of {@link NodeStateManager}. */
-    CertificateReloader(NodeOptions options, NodeStateManager changes, Runnable renew, MeterRegistry registry) {
+    /** Creates the watcher. {@code renew} reloads all certificates, and runs on the thread of {@link LocalNodeSettingsManager}. */
+    CertificateReloader(NodeOptions options, LocalNodeSettingsManager changes, Runnable renew, MeterRegistry registry) {
         this.monitor = new TaskMonitor("certificate-file-watch", registry);
         this.options = options;
         this.changes = changes;
@@ -81,7 +81,7 @@ final class CertificateReloader implements AutoCloseable {
         List<Path> files = new ArrayList<>();
         files.addAll(files(options.node().tls()));
         files.addAll(files(options.turn().tls()));
-        NodeState state = changes.current();
+        LocalNodeSettings state = changes.current();
         Stream.of(state.certificate(), state.turn().certificate())
                 .filter(Objects::nonNull)
                 .flatMap(installed -> installed.sources().stream())

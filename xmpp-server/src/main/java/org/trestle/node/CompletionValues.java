@@ -2,13 +2,13 @@ package org.trestle.node;
 
 import java.util.List;
 import org.trestle.auth.accounts.Operator;
-import org.trestle.auth.accounts.Operators;
+import org.trestle.auth.accounts.OperatorAccountStore;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
+import org.trestle.node.console.CompletionSuggester;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Suggestions;
 import org.trestle.node.console.Usage;
 import org.trestle.node.pki.PkiDirectory;
 import org.trestle.node.pki.PkiException;
@@ -18,8 +18,12 @@ import org.trestle.node.settings.SharedSettings;
  * Supplies argument values for tab completion. It uses only this node's local data, so it never waits for another node.
  */
 record CompletionValues(
-        Cluster cluster, Operators operators, CallBridges callBridges, SharedSettings settings, PkiDirectory files)
-        implements Suggestions.Values {
+        Cluster cluster,
+        OperatorAccountStore operators,
+        CallBridges callBridges,
+        SharedSettings settings,
+        PkiDirectory files)
+        implements CompletionSuggester.Values {
 
     @Override
     public List<String> of(ConsoleCommand<?> command, Usage.Parameter parameter) {

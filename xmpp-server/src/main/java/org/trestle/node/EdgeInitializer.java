@@ -15,7 +15,7 @@ import java.util.Locale;
 import java.util.Map;
 import org.trestle.edge.EdgeAddresses;
 import org.trestle.edge.EdgeConfig;
-import org.trestle.edge.EdgeDirectory;
+import org.trestle.edge.EdgeDataDirectory;
 import org.trestle.edge.protocol.EnrollmentToken;
 import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.edge.EdgeRecord;
@@ -43,7 +43,7 @@ final class EdgeInitializer {
         NodeOptions options = configuration(file, given);
         EdgeConfig config = options.edge();
         RelayPlan plan = EdgeAddresses.relayPlan(config, options.turn());
-        EdgeDirectory directory = new EdgeDirectory(config.data());
+        EdgeDataDirectory directory = new EdgeDataDirectory(config.data());
         if (!reset && directory.isEnrolled()) {
             throw new ConsoleException(
                     "it is already enrolled, and nothing was changed. With --reset, it disconnects from its "
@@ -68,7 +68,7 @@ final class EdgeInitializer {
                 """.formatted(
                         file,
                         NetUtil.toAddressString(plan.advertisedAddress()),
-                        EdgeDirectory.TOKEN_LIFETIME.toHours(),
+                        EdgeDataDirectory.TOKEN_LIFETIME.toHours(),
                         suggestedName(options),
                         address,
                         token.encode());

@@ -44,7 +44,7 @@ import org.trestle.node.spaces.SpaceServices;
 import org.trestle.node.ssh.SshCommands;
 import org.trestle.node.ssh.SshPortState;
 import org.trestle.node.ssh.SshService;
-import org.trestle.node.store.GuardedMembership;
+import org.trestle.node.store.MemberRemovalGuard;
 import org.trestle.node.store.PostgresCommands;
 import org.trestle.node.store.StoreBackup;
 import org.trestle.node.store.StoreCommands;
@@ -147,7 +147,7 @@ final class NodeAdministration {
     private List<Capability> withCommands(SshAccess sshAccess, SshPortState sshEndpoint) {
         return Capabilities.of(new Capabilities.Dependencies(
                 cluster,
-                new GuardedMembership(cluster, cluster, runtime.store, services.files.uploads::soleCopies),
+                new MemberRemovalGuard(cluster, cluster, runtime.store, services.files.uploads::soleCopies),
                 settings,
                 access.accounts,
                 access.ldap,

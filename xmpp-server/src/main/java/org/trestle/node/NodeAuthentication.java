@@ -8,11 +8,11 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
-import org.trestle.auth.accounts.Operators;
+import org.trestle.auth.accounts.OperatorAccountStore;
 import org.trestle.auth.accounts.PasswordStore;
+import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.auth.accounts.ServedDomains;
-import org.trestle.auth.accounts.TableAccounts;
-import org.trestle.auth.callbridge.TableCallBridges;
+import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
 import org.trestle.auth.keys.ClusterKey;
 import org.trestle.auth.sasl.AccountMechanisms;
 import org.trestle.auth.sasl.SaslMechanisms;
@@ -25,19 +25,19 @@ import org.trestle.node.pki.PkiException;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.xmpp.LoginMechanisms;
 import org.trestle.xmpp.feature.jitsi.token.TokenMechanisms;
-import org.trestle.xmpp.feature.pubsub.AccountContent;
-import org.trestle.xmpp.server.DeletedNameCleanup;
+import org.trestle.xmpp.feature.pubsub.AccountPepDataAccess;
+import org.trestle.xmpp.server.TombstoneCleanupTask;
 
 /** Builds a node's account stores and authentication mechanisms. */
 final class NodeAuthentication {
     private static final int MAX_CLEANUP_TASKS = 1024;
 
     final ClusterKey clusterKey;
-    final TableAccounts accounts;
+    final ReplicatedAccountStore accounts;
     final LdapService ldap;
-    final Operators operators;
+    final OperatorAccountStore operators;
     final PasswordStore passwords;
-    final TableCallBridges callBridges;
+    final ReplicatedCallBridgeStore callBridges;
     final List<X509Certificate> authorities;
     final SaslMechanisms mechanisms;
 
@@ -52,19 +52,20 @@ final class NodeAuthentication {
         clusterKey = new ClusterKey(cluster.tables(), runtime.random);
         ExecutorService cleaner = cleanupThread();
         started.add("cleanup thread", cleaner::shutdownNow);
-        DeletedNameCleanup cleanup = new DeletedNameCleanup(cluster, runtime.store, timers, cleaner, runtime.metrics);
+        TombstoneCleanupTask cleanup =
+                new TombstoneCleanupTask(cluster, runtime.store, timers, cleaner, runtime.metrics);
         started.add("cleanup of deleted accounts", cleanup);
-        accounts = new TableAccounts(
+        accounts = new ReplicatedAccountStore(
                 cluster.tables(),
                 derivation,
                 timers::now,
                 ServedDomains.only(() -> served(settings, config)),
                 cleanup.names());
-        operators = new Operators(cluster.tables(), derivation);
-        AccountContent content = new AccountContent(cluster, runtime.store, timers, cleaner);
+        operators = new OperatorAccountStore(cluster.tables(), derivation);
+        AccountPepDataAccess content = new AccountPepDataAccess(cluster, runtime.store, timers, cleaner);
         ldap = new LdapService(cluster, accounts, content::mergeVCard, timers, runtime.metrics);
         passwords = new PasswordStore(accounts, operators, ldap);
-        callBridges = new TableCallBridges(cluster.tables(), runtime.random, cleanup.names());
+        callBridges = new ReplicatedCallBridgeStore(cluster.tables(), runtime.random, cleanup.names());
         authorities = LoginMechanisms.authorities(options.xmpp().clients());
         mechanisms = new TokenMechanisms(
                 cluster.tables(),

@@ -21,7 +21,7 @@ import org.trestle.node.dns.DnsResolver;
 import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.sessions.LoginJournal;
 import org.trestle.node.sessions.ResolvedRefusalTracker;
-import org.trestle.node.settings.NodeStateManager;
+import org.trestle.node.settings.LocalNodeSettingsManager;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.turn.ClusterRelays;
 
@@ -50,7 +50,7 @@ final class NodeDiagnostics implements AutoCloseable {
             NodeConfig config,
             ActivityMonitor watch,
             ClusterRelays relays,
-            NodeStateManager changes,
+            LocalNodeSettingsManager changes,
             DnsResolver resolver,
             CallBridges callBridges,
             LoginJournal journal,

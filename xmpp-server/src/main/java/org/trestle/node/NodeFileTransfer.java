@@ -15,7 +15,6 @@ import org.trestle.store.blob.DiskBlobStore;
 import org.trestle.xmpp.feature.ExternalServices;
 import org.trestle.xmpp.feature.FileServices;
 import org.trestle.xmpp.feature.calls.space.GuestPolicyStore;
-import org.trestle.xmpp.stream.c2s.StreamHost;
 
 /** Builds a node's services for file transfer: HTTP upload and the SOCKS5 proxy. */
 final class NodeFileTransfer implements FileServices {
@@ -23,7 +22,7 @@ final class NodeFileTransfer implements FileServices {
     final UploadDiagnostics diagnostics;
     final SocksProxy proxy;
 
-    NodeFileTransfer(NodeConfig config, NodeRuntime runtime, NodeEdges edges) throws IOException {
+    NodeFileTransfer(NodeConfig config, NodeRuntime runtime, EdgeProxyWiring edges) throws IOException {
         String own = JoinLinks.originOf(config);
         GuestPolicyStore guests = new GuestPolicyStore(runtime.cluster.tables());
         uploads = new UploadService(

@@ -4,17 +4,17 @@ import java.net.InetAddress;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.stream.Stream;
-import org.trestle.edge.protocol.EdgeProfile;
+import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.net.http.HttpServer;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.node.console.Capability;
-import org.trestle.node.diagnostics.outside.JoinNameCheck;
+import org.trestle.node.diagnostics.outside.JoinPageHostCheck;
 import org.trestle.node.diagnostics.outside.ProbeTicket;
-import org.trestle.node.diagnostics.reachability.EdgeTargets;
-import org.trestle.node.diagnostics.reachability.EvidenceRoute;
+import org.trestle.node.diagnostics.reachability.EdgeProbeTargets;
 import org.trestle.node.diagnostics.reachability.EvidenceStore;
-import org.trestle.node.diagnostics.reachability.JoinHostObserver;
+import org.trestle.node.diagnostics.reachability.JoinPageHostObserver;
 import org.trestle.node.diagnostics.reachability.OutsideTraffic;
+import org.trestle.node.diagnostics.reachability.ProbeReportRoute;
 import org.trestle.node.diagnostics.reachability.PublishedNameChecks;
 import org.trestle.node.diagnostics.reachability.ReachabilityCommands;
 import org.trestle.node.edge.serve.EdgeAwareRelays;
@@ -44,7 +44,7 @@ final class NodeReachability {
                 traffic.connected(client, peer.server().getPort());
             }
         });
-        EdgeTargets edges = new Edges(
+        EdgeProbeTargets edges = new Edges(
                 services.edges,
                 services.edges
                         .relays(ExternalServices.NONE, services.externalRelays)
@@ -64,7 +64,7 @@ final class NodeReachability {
                         .toList(),
                 // Exclude the host names that the edge proxies publish. A node may be unable to reach the public side
                 // of an edge, and the edge diagnostics check those names separately.
-                () -> JoinNameCheck.namesOf(guests.get().url()).stream()
+                () -> JoinPageHostCheck.namesOf(guests.get().url()).stream()
                         .filter(name -> !edges.joinNames().contains(name))
                         .toList(),
                 runtime.timers::nanos,
@@ -87,7 +87,7 @@ final class NodeReachability {
      * @param offered the TURN servers that are offered to outside clients, and the source of the credentials for each
      *     edge
      */
-    private record Edges(NodeEdges edges, ExternalServices offered) implements EdgeTargets {
+    private record Edges(EdgeProxyWiring edges, ExternalServices offered) implements EdgeProbeTargets {
         @Override
         public boolean exist() {
             return !edges.store.edges().isEmpty();
@@ -103,7 +103,7 @@ final class NodeReachability {
                     .toList();
         }
 
-        private static ProbeTicket.RelayEndpoints endpoints(EdgeProfile edge, ExternalServices.Logins logins) {
+        private static ProbeTicket.RelayEndpoints endpoints(AdvertisedEdgeConfig edge, ExternalServices.Logins logins) {
             List<ExternalServices.Service> services = EdgeAwareRelays.publicServices(edge);
             ExternalServices.Login login = logins.of(services.get(0));
             return new ProbeTicket.RelayEndpoints(
@@ -120,7 +120,7 @@ final class NodeReachability {
 
         @Override
         public List<String> joinNames() {
-            return JoinNameCheck.namesOf(edges.joinOrigin(null));
+            return JoinPageHostCheck.namesOf(edges.joinOrigin(null));
         }
     }
 
@@ -128,12 +128,12 @@ final class NodeReachability {
         return capabilities;
     }
 
-    EvidenceRoute route(AdminAuthenticator administrators) {
-        return new EvidenceRoute(store, administrators);
+    ProbeReportRoute route(AdminAuthenticator administrators) {
+        return new ProbeReportRoute(store, administrators);
     }
 
     /** Starts observing the Host headers of HTTP requests, which show under which names clients reach this node. */
     void observe(HttpServer server) {
-        server.observe(new JoinHostObserver(store)::observe);
+        server.observe(new JoinPageHostObserver(store)::observe);
     }
 }

@@ -16,19 +16,19 @@ import org.trestle.cluster.node.ClusterNode;
 import org.trestle.cluster.raft.AtomixEngine;
 import org.trestle.cluster.time.SystemTimers;
 import org.trestle.cluster.time.Timers;
-import org.trestle.net.Transports;
+import org.trestle.net.NettyTransportSelector;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.logs.Logs;
 import org.trestle.node.pki.PkiDirectory;
 import org.trestle.node.pki.PkiException;
 import org.trestle.node.ports.PortCheck;
-import org.trestle.node.settings.NodeState;
+import org.trestle.node.settings.LocalNodeSettings;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.web.pages.PageFiles;
 import org.trestle.store.postgres.PostgresTier;
+import org.trestle.store.replica.CommittedRecordDispatcher;
 import org.trestle.store.replica.ReplicatedStore;
-import org.trestle.store.replica.StoreFeed;
 import org.trestle.turn.net.TurnTls;
 
 /**
@@ -44,7 +44,7 @@ final class NodeRuntime {
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(10);
 
     final SecureRandom random = new SecureRandom();
-    final NodeState state;
+    final LocalNodeSettings state;
     final PkiDirectory files;
     final EventLoopGroup loops;
     final Timers timers;
@@ -61,7 +61,7 @@ final class NodeRuntime {
         DataDirectoryLock directory = DataDirectoryLock.acquire(config.data());
         started.add("data directory", directory);
         NativeLibraryDirectory.choose(config.data());
-        state = NodeState.read(config.data());
+        state = LocalNodeSettings.read(config.data());
         files = PkiDirectory.in(config.data());
         files.keepOnly(state.folders());
         PortCheck.check(Capabilities.ports(config, state));
@@ -78,7 +78,8 @@ final class NodeRuntime {
         // alarm stays until the node is restarted.
         timers = new SystemTimers(loop, new TaskMonitor("timers", metrics)::failed);
 
-        StoreFeed records = new StoreFeed(config.data().resolve("store"));
+        CommittedRecordDispatcher records =
+                new CommittedRecordDispatcher(config.data().resolve("store"));
         started.add("store files", records::close);
         CompletionStage<ClusterNode> opening = ClusterNode.open(
                 options.cluster().settings(config), loops, loop, timers, new AtomixEngine(), metrics, records);
@@ -101,7 +102,7 @@ final class NodeRuntime {
      * could have been written together.
      */
     private static EventLoopGroup loops() {
-        return Transports.group(Math.max(2, Runtime.getRuntime().availableProcessors()), "loop");
+        return NettyTransportSelector.group(Math.max(2, Runtime.getRuntime().availableProcessors()), "loop");
     }
 
     private static void shutDown(EventLoopGroup loops) throws InterruptedException {

@@ -26,7 +26,7 @@ import org.trestle.node.pki.PkiException;
 import org.trestle.node.sessions.DirectorySessionLister;
 import org.trestle.node.sessions.LoginJournal;
 import org.trestle.node.sessions.SessionQuery;
-import org.trestle.node.settings.NodeStateManager;
+import org.trestle.node.settings.LocalNodeSettingsManager;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.turn.ClusterRelays;
@@ -40,12 +40,12 @@ import org.trestle.node.xmpp.XmppService;
 import org.trestle.node.xmpp.XmppSettingsFactory;
 import org.trestle.turn.policy.IpNetwork;
 import org.trestle.xmpp.federation.stream.FederationTls;
-import org.trestle.xmpp.policy.ReservedAddresses;
+import org.trestle.xmpp.policy.InfrastructureIpAddresses;
 import org.trestle.xmpp.server.XmppServer;
 
 /** Builds a node's services, XMPP and the TURN relay, and their certificates. */
 final class NodeServices {
-    final NodeStateManager changes;
+    final LocalNodeSettingsManager changes;
     final DnsResolver resolver;
     final AcmeChallengeStore challenges;
     final NodeCertificates keys;
@@ -64,7 +64,7 @@ final class NodeServices {
     final SessionQuery sessions;
     final DomainCertificateRenewer domainFiles;
     final AcmeRenewer acme;
-    final NodeEdges edges;
+    final EdgeProxyWiring edges;
     final NodeFileTransfer files;
 
     NodeServices(NodeOptions options, NodeRuntime runtime, NodeAuthentication access, ShutdownStack started)
@@ -73,7 +73,7 @@ final class NodeServices {
         ClusterNode cluster = runtime.cluster;
         Timers timers = runtime.timers;
         SharedSettings settings = runtime.settings;
-        changes = new NodeStateManager(config.data(), runtime.state, runtime.files::remove, runtime.metrics);
+        changes = new LocalNodeSettingsManager(config.data(), runtime.state, runtime.files::remove, runtime.metrics);
         resolver = new DnsResolver(() -> changes.current().dns(), DnsResolver::readSystemResolvers);
         AcmeStore issued = new AcmeStore(cluster.tables());
         challenges = new AcmeChallengeStore(cluster.tables(), timers::now);
@@ -110,7 +110,7 @@ final class NodeServices {
         journal = new LoginJournal(queryExecutor, System::currentTimeMillis);
         outsideTraffic = new OutsideTraffic(options.reachability(), timers::nanos);
         externalRelays = new ExternalTurnServerStore(cluster.tables(), resolver::addresses);
-        edges = new NodeEdges(config, runtime, keys, turnTables, changes, started);
+        edges = new EdgeProxyWiring(config, runtime, keys, turnTables, changes, started);
         files = new NodeFileTransfer(config, runtime, edges);
         xmppSettings = new XmppSettingsFactory(
                 config,
@@ -120,7 +120,7 @@ final class NodeServices {
                 files.addTo(edges.relays(relays, externalRelays)),
                 outsideTraffic.observing(journal),
                 BufferBudgets.ofNode(runtime.metrics));
-        ReservedAddresses infrastructure = new ReservedAddresses(cluster.tables());
+        InfrastructureIpAddresses infrastructure = new InfrastructureIpAddresses(cluster.tables());
         started.add("reserved addresses", infrastructure);
         List<IpNetwork> reserved = options.xmpp().limits().reservedNetworks();
         gate = new HandshakeGate(

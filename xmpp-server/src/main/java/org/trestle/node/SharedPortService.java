@@ -102,7 +102,7 @@ final class SharedPortService implements Capability {
         DetectionLimits defaults = DetectionLimits.DEFAULT;
         try {
             SslContext turn = TurnTls.streams(dependencies.turn().identity().keys());
-            CertificateNames names = new CertificateNames(
+            SniServiceMatcher names = new SniServiceMatcher(
                     dependencies.turn().identity()::now,
                     dependencies.keys().keys(),
                     dependencies.turn()::advertisedAddress);

@@ -11,23 +11,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.net.ServerIdentity;
 import org.trestle.node.config.NodeConfig;
+import org.trestle.node.console.DiagnosedFunction;
 import org.trestle.node.console.DurationText;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.Finding.Layer;
-import org.trestle.node.console.ServerFunction;
 import org.trestle.node.diagnostics.doctor.DataDirectoryCheck;
 import org.trestle.node.diagnostics.doctor.HostResources;
 import org.trestle.node.pki.CertificateChecks;
 import org.trestle.node.pki.IdentitySource;
 import org.trestle.node.pki.PkiException;
 import org.trestle.node.ports.PortCheck;
-import org.trestle.node.settings.NodeState;
+import org.trestle.node.settings.LocalNodeSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.shell.ResponsivenessProbe;
 
 /** Diagnoses why a node is not running, from its configuration and data directory. Changes nothing. */
 final class StartupDiagnosis {
-    private static final EnumSet<ServerFunction> ALL = EnumSet.allOf(ServerFunction.class);
+    private static final EnumSet<DiagnosedFunction> ALL = EnumSet.allOf(DiagnosedFunction.class);
 
     private final NodeConfig config;
     private final List<Finding> found = new ArrayList<>();
@@ -102,7 +102,7 @@ final class StartupDiagnosis {
 
     private void checkPorts() {
         try {
-            PortCheck.check(Capabilities.ports(config, NodeState.read(config.data())));
+            PortCheck.check(Capabilities.ports(config, LocalNodeSettings.read(config.data())));
         } catch (ConsoleException failure) {
             String[] parts = String.valueOf(failure.getMessage()).split(": ", 2);
             found.add(finding(parts[0], parts.length == 1 ? "choose another port" : parts[1]));
@@ -121,7 +121,7 @@ final class StartupDiagnosis {
             if (identity != null && !objections.isEmpty()) {
                 found.add(new Finding(
                         Layer.CERTIFICATE,
-                        EnumSet.of(ServerFunction.LOGINS, ServerFunction.BRIDGES),
+                        EnumSet.of(DiagnosedFunction.LOGINS, DiagnosedFunction.BRIDGES),
                         "clients will reject the certificate " + identity.certificateFile() + ": "
                                 + String.join("; ", objections),
                         "configure another certificate in trestle.tls"));

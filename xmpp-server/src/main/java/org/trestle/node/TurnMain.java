@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.net.ServerIdentity;
-import org.trestle.net.ServerKeys;
+import org.trestle.net.SniKeyManager;
 import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.console.Await;
@@ -31,7 +31,7 @@ import org.trestle.node.pki.FileChangeDetector;
 import org.trestle.node.pki.IdentitySource;
 import org.trestle.node.pki.PkiException;
 import org.trestle.node.ports.ListenAddresses;
-import org.trestle.node.settings.TurnState;
+import org.trestle.node.settings.LocalTurnSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.turn.NodeRelay;
 import org.trestle.node.turn.RelayAddressPlanner;
@@ -113,7 +113,7 @@ public final class TurnMain {
     private static void serve(NodeOptions config) throws ConsoleException, PkiException, InterruptedException {
         RelayPlan plan = plan(config);
         IdentitySource source = source(config, plan);
-        ServerKeys keys = new ServerKeys(source.read(null));
+        SniKeyManager keys = new SniKeyManager(source.read(null));
         List<String> objections = config.turn().tls().key() == null
                 ? List.of()
                 : CertificateValidator.of(config.node()).objections(keys.own(), null, Instant.now());
@@ -150,7 +150,7 @@ public final class TurnMain {
     }
 
     /** Reloads the certificate files. If their new content is unusable, the old certificate stays in use. */
-    private static void renew(IdentitySource source, ServerKeys keys) {
+    private static void renew(IdentitySource source, SniKeyManager keys) {
         ServerIdentity before = keys.own();
         ServerIdentity now = source.renew(null, before, null);
         if (!now.equals(before)) {
@@ -175,13 +175,13 @@ public final class TurnMain {
     private static RelayPlan plan(NodeOptions config) throws ConsoleException {
         return RelayAddressPlanner.plan(
                 config.turn(),
-                TurnState.AS_CONFIGURED,
+                LocalTurnSettings.AS_CONFIGURED,
                 config.node().listen().address(),
                 config.node().node().client().host(),
                 arguments -> ListenAddresses.of(arguments).addresses());
     }
 
-    private static NodeRelay start(NodeOptions config, RelayPlan plan, ServerKeys keys) throws ConsoleException {
+    private static NodeRelay start(NodeOptions config, RelayPlan plan, SniKeyManager keys) throws ConsoleException {
         TurnConfig turn = config.turn();
         RelayLauncher.check(plan, null);
         CredentialSnapshot users = CredentialSnapshot.of(turn.users());

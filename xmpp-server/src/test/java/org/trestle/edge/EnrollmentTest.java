@@ -79,7 +79,7 @@ final class EnrollmentTest {
     void replacedAndExpiredTokensAreRefused() throws Exception {
         EnrollmentToken replaced = edge.token();
         EnrollmentToken expired =
-                edge.reset(Instant.now().minus(EdgeDirectory.TOKEN_LIFETIME).minusSeconds(60));
+                edge.reset(Instant.now().minus(EdgeDataDirectory.TOKEN_LIFETIME).minusSeconds(60));
 
         assertRefused("not the latest", CLUSTER, enroll(replaced));
         assertRefused("expired", CLUSTER, enroll(expired));

@@ -41,7 +41,7 @@ public final class TestEdge implements AutoCloseable {
 
     private final String network = "127.29." + COUNT.incrementAndGet() + ".";
     private final Options options;
-    private final EdgeDirectory directory;
+    private final EdgeDataDirectory directory;
     private EnrollmentToken token;
     private @Nullable RunningEdge running;
 
@@ -57,7 +57,7 @@ public final class TestEdge implements AutoCloseable {
                   %s
                 }
                 """, inner(), outer(), TUNNEL, HTTPS, CLIENT, HTTP, TURN, settings)));
-        directory = new EdgeDirectory(home.resolve("data"));
+        directory = new EdgeDataDirectory(home.resolve("data"));
         token = directory.initialize(Instant.now(), new SecureRandom());
         start();
     }

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertEquals;
 import java.net.InetAddress;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
-import org.trestle.auth.attempts.AddressKey;
+import org.trestle.auth.attempts.IpRateLimitKey;
 import org.trestle.turn.relay.PerAddressLimiter;
 import org.trestle.turn.stun.TransportAddress;
 
@@ -27,7 +27,7 @@ final class SubscriberTest {
     void countsAsTheSameForAllPorts(String one, String other, boolean same) throws Exception {
         InetAddress first = InetAddress.getByName(one);
         InetAddress second = InetAddress.getByName(other);
-        assertEquals(same, AddressKey.of(first).equals(AddressKey.of(second)));
+        assertEquals(same, IpRateLimitKey.of(first).equals(IpRateLimitKey.of(second)));
         PerAddressLimiter relay = new PerAddressLimiter(1);
         relay.tryAcquire(TransportAddress.of(first, 4000));
         assertEquals(same, !relay.tryAcquire(TransportAddress.of(second, 5000)));

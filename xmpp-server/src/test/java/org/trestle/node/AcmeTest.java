@@ -32,13 +32,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.shredzone.acme4j.toolbox.AcmeUtils;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.net.HostNames;
+import org.trestle.cluster.api.VersionedEncoding;
+import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.ServerIdentity;
 import org.trestle.net.ServerTls;
-import org.trestle.net.Transports;
+import org.trestle.net.SubjectAltNames;
 import org.trestle.net.http.HttpLimits;
 import org.trestle.net.http.HttpServer;
 import org.trestle.net.peer.ProxyProtocol;
@@ -71,7 +71,7 @@ final class AcmeTest {
     @TempDir
     Path data;
 
-    private final EventLoopGroup group = Transports.group(1, "acme-test");
+    private final EventLoopGroup group = NettyTransportSelector.group(1, "acme-test");
     private final List<AutoCloseable> open = new ArrayList<>();
     private volatile Duration later = Duration.ZERO;
     private FakeNode node;
@@ -205,7 +205,7 @@ final class AcmeTest {
         ca.badNonces.set(3);
         AcmeRenewer acme = startAcme(ChallengeType.HTTP_01);
         ServerIdentity issued = awaitIssued();
-        assertEquals(List.of("example.com", "xn--bcher-kva.example"), HostNames.all(issued.certificate()));
+        assertEquals(List.of("example.com", "xn--bcher-kva.example"), SubjectAltNames.all(issued.certificate()));
         assertEquals(2, issued.chain().size());
         assertTrue(ca.log.containsAll(List.of("http-01 example.com valid", "http-01 xn--bcher-kva.example valid")));
         assertEquals(List.of(), acme.concerns());
@@ -284,7 +284,7 @@ final class AcmeTest {
     }
 
     private List<String> issuedNames() {
-        return issued() == null ? List.of() : HostNames.all(issued().certificate());
+        return issued() == null ? List.of() : SubjectAltNames.all(issued().certificate());
     }
 
     private void addDomain(String name) throws Exception {
@@ -319,9 +319,9 @@ final class AcmeTest {
         check(before);
         before.close();
         ServerIdentity first = issued();
-        byte[] row = new ByteFormat(1).write(out -> {
-            ByteFormat.bytes(out, PemText.write(first.key()));
-            ByteFormat.bytes(out, PemText.write(first.chain().toArray()));
+        byte[] row = new VersionedEncoding(1).write(out -> {
+            VersionedEncoding.bytes(out, PemText.write(first.key()));
+            VersionedEncoding.bytes(out, PemText.write(first.chain().toArray()));
         });
         node.cluster()
                 .tables()

@@ -31,7 +31,7 @@ import org.trestle.node.web.api.WebCommandExecutor;
 import org.trestle.node.web.login.TestAdminAccounts;
 import org.trestle.node.web.v1.ApiV1Route;
 import org.trestle.xmpp.feature.calls.live.LiveCall;
-import org.trestle.xmpp.feature.calls.live.SpaceHost;
+import org.trestle.xmpp.feature.calls.live.SpaceHostingBridge;
 import org.xml.sax.InputSource;
 
 /** Tests {@code coSpaces}, {@code calls} and {@code webBridges}, and the error format of {@code /api/v1}. */
@@ -112,7 +112,7 @@ final class ApiV1SpacesTest {
 
     private void connectBridge() {
         node.connected("cb1.example.com");
-        services.calls().hosts().register(new SpaceHost("cb1.example.com", "1", "node", "mesh", 6));
+        services.calls().hosts().register(new SpaceHostingBridge("cb1.example.com", "1", "node", "mesh", 6));
     }
 
     @Test

@@ -15,8 +15,8 @@ import org.trestle.cluster.sim.SimTimers;
 import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.diagnostics.alarms.TaskAlarms;
 import org.trestle.node.diagnostics.journal.Journal;
-import org.trestle.node.settings.NodeState;
-import org.trestle.node.settings.NodeStateManager;
+import org.trestle.node.settings.LocalNodeSettings;
+import org.trestle.node.settings.LocalNodeSettingsManager;
 import org.trestle.node.shell.ConsoleException;
 
 /** Failures that no operator is waiting for raise an alarm. */
@@ -42,7 +42,8 @@ final class BackgroundTasksTest {
 
     @Test
     void unattendedChange(@TempDir Path data) throws Exception {
-        try (NodeStateManager changes = new NodeStateManager(data, NodeState.read(data), folder -> {}, registry)) {
+        try (LocalNodeSettingsManager changes =
+                new LocalNodeSettingsManager(data, LocalNodeSettings.read(data), folder -> {}, registry)) {
             changes.runMonitored("renewal", () -> {
                 throw new ConsoleException("the disk is full");
             });

@@ -43,7 +43,7 @@ import org.trestle.node.pki.TestCa;
 import org.trestle.node.pki.TestCa.CertificateSpec;
 import org.trestle.node.pki.TestCa.Issued;
 import org.trestle.node.settings.HostedDomain;
-import org.trestle.node.settings.NodeState;
+import org.trestle.node.settings.LocalNodeSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.shell.Invocation;
 import org.trestle.node.shell.Terminal;
@@ -104,7 +104,7 @@ final class CertificateFilesTest {
     void renewedCertificateWithTheSameNameIsInstalled() throws Exception {
         live("a", "example.com");
         succeeds("xmpp certs a/privkey.pem a/fullchain.pem root.crt");
-        NodeState before = node.state();
+        LocalNodeSettings before = node.state();
         succeeds("xmpp certs a/privkey.pem a/fullchain.pem root.crt");
         assertEquals(before, node.state());
         Issued renewed = live("a", "example.com");
@@ -123,7 +123,7 @@ final class CertificateFilesTest {
                         .contains("clients would refuse fullchain.pem: it is for other.example, not for example.com;"
                                 + " nothing was changed (--force installs it anyway)"),
                 shown.toString());
-        assertEquals(NodeState.NEW, node.state());
+        assertEquals(LocalNodeSettings.NEW, node.state());
         fails("turn certs a/privkey.pem a/fullchain.pem");
         assertTrue(shown.toString().contains("the certificate of its issuer is missing (CN=Root)"), shown.toString());
         fails("xmpp multi_domain add third.example a/privkey.pem a/fullchain.pem root.crt");
@@ -144,12 +144,13 @@ final class CertificateFilesTest {
                 () -> fail("a certificate is installed"),
                 new CertificateValidator(ServerTls.Provider.AUTO, null),
                 Instant::now));
-        NodeState.Certificate before = Objects.requireNonNull(node.state().certificate());
+        LocalNodeSettings.Certificate before =
+                Objects.requireNonNull(node.state().certificate());
         ServerIdentity shown = source.read(before);
         assertNull(source.installRenewed(before, shown, "example.com"), "nothing has changed");
 
         Issued renewed = live("a", "example.com");
-        NodeState.Certificate after = source.installRenewed(before, shown, "example.com");
+        LocalNodeSettings.Certificate after = source.installRenewed(before, shown, "example.com");
         assertArrayEquals(PemText.write(renewed.holder()), installed(Objects.requireNonNull(after)));
         assertEquals(before.sources(), after.sources());
 
@@ -253,7 +254,7 @@ final class CertificateFilesTest {
                         .contains("clients would refuse a.crt: a trial handshake with it fails: TrustAnchor with"
                                 + " subject \"CN=Host\" is not a CA certificate; nothing was changed"),
                 shown.toString());
-        assertEquals(NodeState.NEW, node.state());
+        assertEquals(LocalNodeSettings.NEW, node.state());
     }
 
     @Test
@@ -369,7 +370,7 @@ final class CertificateFilesTest {
         return issued;
     }
 
-    private byte[] installed(NodeState.Certificate certificate) throws Exception {
+    private byte[] installed(LocalNodeSettings.Certificate certificate) throws Exception {
         return node.files()
                 .installed(certificate.folder(), Role.CERTIFICATE, certificate.certificate())
                 .bytes();

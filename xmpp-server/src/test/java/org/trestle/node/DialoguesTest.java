@@ -39,9 +39,9 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.CommandDispatcher;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.ldap.TestLdapServer;
+import org.trestle.node.shell.AtomicFileOutputStream;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.shell.Invocation;
-import org.trestle.node.shell.NewFile;
 import org.trestle.node.shell.Terminal;
 
 /**
@@ -315,12 +315,12 @@ final class DialoguesTest {
         }
 
         @Override
-        public NewFile create(String name, boolean replace) throws ConsoleException {
+        public AtomicFileOutputStream create(String name, boolean replace) throws ConsoleException {
             Path file = directory.resolve(name);
             if (Files.exists(file) && !replace) {
                 throw new ConsoleException(name + " already exists; choose another name, or add --force to replace it");
             }
-            return new NewFile() {
+            return new AtomicFileOutputStream() {
                 private final ByteArrayOutputStream content = new ByteArrayOutputStream();
 
                 @Override

@@ -15,17 +15,17 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.auth.callbridge.HandshakeResult;
+import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
 import org.trestle.auth.callbridge.Secret;
-import org.trestle.auth.callbridge.TableCallBridges;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.sim.LocalDirectory;
 import org.trestle.cluster.sim.LocalTables;
+import org.trestle.node.console.DiagnosedFunction;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.Finding.Layer;
 import org.trestle.node.console.RecordingTerminal;
-import org.trestle.node.console.ServerFunction;
 import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.diagnostics.alarms.BridgeAlarms;
 import org.trestle.node.diagnostics.alarms.RelayAlarms;
@@ -195,7 +195,7 @@ final class DoctorTest {
 
     @Test
     void aCallBridgeHasTheSecretOfAnother() throws Exception {
-        TableCallBridges bridges = new TableCallBridges(new LocalTables(), new SecureRandom());
+        ReplicatedCallBridgeStore bridges = new ReplicatedCallBridgeStore(new LocalTables(), new SecureRandom());
         bridges.add("cb1").toCompletableFuture().get(10, TimeUnit.SECONDS);
         Secret others = bridges.add("cb3")
                 .toCompletableFuture()
@@ -337,7 +337,7 @@ final class DoctorTest {
     @Test
     void clockSkewExplainsRefusedCredentials() throws Exception {
         node.hostFindings.add(new Finding(
-                Layer.MACHINE, Set.of(), "the clock of xmpp3 is off", "set it", Set.of(ServerFunction.MEDIA)));
+                Layer.MACHINE, Set.of(), "the clock of xmpp3 is off", "set it", Set.of(DiagnosedFunction.MEDIA)));
         assertCause("the clock of xmpp3 is off");
         node.turn.verdict = new RelayProbeResult(Outcome.REFUSED, "relay xmpp3 answered 401", -1, 401);
         assertCause("the clock of xmpp3 is off", MEDIA);

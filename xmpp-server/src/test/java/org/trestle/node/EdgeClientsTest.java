@@ -25,9 +25,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.edge.TestEdge;
-import org.trestle.net.HostNames;
+import org.trestle.net.SubjectAltNames;
 import org.trestle.node.EdgeFixture.Relay;
-import org.trestle.node.diagnostics.outside.JoinNameCheck;
+import org.trestle.node.diagnostics.outside.JoinPageHostCheck;
 import org.trestle.node.diagnostics.outside.OutsideCheck;
 import org.trestle.node.diagnostics.outside.OutsideReport;
 import org.trestle.node.diagnostics.outside.ProbeTicket;
@@ -162,7 +162,7 @@ final class EdgeClientsTest {
         node.run("edge publish " + name);
         try (WireClient client = new WireClient(edge.outside(TestEdge.HTTPS)).withServerName(name)) {
             client.startTls();
-            assertEquals(List.of(name), HostNames.of(client.serverCertificate()));
+            assertEquals(List.of(name), SubjectAltNames.of(client.serverCertificate()));
         }
         assertContains("wss://" + name, get("/join", ""));
 
@@ -181,7 +181,7 @@ final class EdgeClientsTest {
         assertEquals(PUBLIC, relay.host());
         assertTrue(allocate(edge.outside(TestEdge.TURN), Protocol.TCP, Objects.requireNonNull(relay.login()))
                 .allocated());
-        assertContains(ticket.nodes().get(0).identity(), get(JoinNameCheck.IDENTITY_PATH, ""));
+        assertContains(ticket.nodes().get(0).identity(), get(JoinPageHostCheck.IDENTITY_PATH, ""));
 
         report(RelayPathChecks.roundTrips(PUBLIC, relay.range(), 2, List.of(19500, 19501)));
         assertContains(

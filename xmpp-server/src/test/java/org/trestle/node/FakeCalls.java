@@ -4,7 +4,7 @@ import java.util.List;
 import org.trestle.node.spaces.SpaceServices;
 import org.trestle.xmpp.feature.calls.live.LiveCall;
 import org.trestle.xmpp.feature.calls.live.LiveCallStore;
-import org.trestle.xmpp.feature.calls.live.SpaceHost;
+import org.trestle.xmpp.feature.calls.live.SpaceHostingBridge;
 import org.trestle.xmpp.feature.calls.space.Space;
 
 /** Writes the rows that a connected call bridge and its participants would cause. */
@@ -17,7 +17,7 @@ final class FakeCalls {
         LiveCallStore calls = services.calls();
         node.connected("cb1.example.com");
         calls.hosts()
-                .register(new SpaceHost("cb1.example.com", "1", "node", "mesh", 6))
+                .register(new SpaceHostingBridge("cb1.example.com", "1", "node", "mesh", 6))
                 .toCompletableFuture()
                 .join();
         List<LiveCall.Member> members = List.of(

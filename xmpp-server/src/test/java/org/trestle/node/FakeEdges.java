@@ -10,20 +10,20 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.edge.protocol.EdgeProfile;
+import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.edge.protocol.EdgeReport;
 import org.trestle.edge.protocol.EdgeReport.Activity;
 import org.trestle.net.ServerIdentity;
-import org.trestle.net.ServerKeys;
+import org.trestle.net.SniKeyManager;
 import org.trestle.node.edge.EdgeRecord;
 import org.trestle.node.edge.EdgeStore;
+import org.trestle.node.edge.admin.AllEdgesStatus;
 import org.trestle.node.edge.admin.EdgeCapability;
 import org.trestle.node.edge.admin.EdgeCommands;
 import org.trestle.node.edge.admin.EdgeControl;
 import org.trestle.node.edge.admin.EdgeDiagnostics;
 import org.trestle.node.edge.admin.EdgeOverview;
 import org.trestle.node.edge.admin.EdgeOverview.Tunnel;
-import org.trestle.node.edge.admin.EdgeSurvey;
 import org.trestle.node.edge.link.LinkFailure;
 import org.trestle.node.edge.link.LinkState;
 import org.trestle.node.edge.serve.PublishedCertificates;
@@ -38,7 +38,7 @@ import org.trestle.turn.probe.AllocationProbe;
 /** Edges that accept every token. The one named {@code dmz2} is unreachable once it is enrolled. */
 final class FakeEdges implements EdgeControl {
     private static final Instant NOW = Instant.parse("2026-11-21T15:30:00Z");
-    private static final EdgeProfile PROFILE = new EdgeProfile(
+    private static final AdvertisedEdgeConfig PROFILE = new AdvertisedEdgeConfig(
             new InetSocketAddress("203.0.113.5", 0).getAddress(),
             443,
             5222,
@@ -61,8 +61,8 @@ final class FakeEdges implements EdgeControl {
         EdgeStore store = new EdgeStore(cluster.tables());
         Certificates.KeyAndCertificate own =
                 Certificates.selfSigned(CertificateSubject.of(List.of("example.com")), NOW, new SecureRandom());
-        ServerKeys keys =
-                new ServerKeys(new ServerIdentity(own.key(), List.of(own.certificate()), "self.key", "self.crt", null));
+        SniKeyManager keys = new SniKeyManager(
+                new ServerIdentity(own.key(), List.of(own.certificate()), "self.key", "self.crt", null));
         EdgeControl control = new FakeEdges(store);
         PublishedCertificates certificates = new PublishedCertificates(store, keys, () -> NOW);
         Supplier<List<String>> domains = () -> List.of("example.com");
@@ -91,7 +91,7 @@ final class FakeEdges implements EdgeControl {
     }
 
     @Override
-    public EdgeProfile enroll(EdgeRecord edge, String secret) {
+    public AdvertisedEdgeConfig enroll(EdgeRecord edge, String secret) {
         return PROFILE;
     }
 
@@ -112,8 +112,8 @@ final class FakeEdges implements EdgeControl {
     public void awaitTunnel(String name) {}
 
     @Override
-    public EdgeSurvey survey() {
-        return new EdgeSurvey(
+    public AllEdgesStatus survey() {
+        return new AllEdgesStatus(
                 store.edges().stream()
                         .map(edge -> edge.name().equals("dmz2") ? down(edge) : up(edge))
                         .toList(),

@@ -9,15 +9,15 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.trestle.xmpp.federation.FederationControl;
 import org.trestle.xmpp.federation.FederationStatus;
-import org.trestle.xmpp.federation.connect.ConnectionStep;
-import org.trestle.xmpp.federation.connect.ConnectionStep.Kind;
+import org.trestle.xmpp.federation.connect.ConnectionStepResult;
+import org.trestle.xmpp.federation.connect.ConnectionStepResult.Kind;
 import org.trestle.xmpp.federation.link.LinkStatus;
 import org.trestle.xmpp.federation.policy.DomainPair;
 
 /** The federation service of a {@link FakeNode}. It reaches example.org, and finds an expired certificate everywhere else. */
 final class FakeFederation implements FederationControl {
-    private static final ConnectionStep EXPIRED =
-            ConnectionStep.failed(Kind.CERTIFICATE, "the certificate expired at 2026-01-01T00:00:00Z");
+    private static final ConnectionStepResult EXPIRED =
+            ConnectionStepResult.failed(Kind.CERTIFICATE, "the certificate expired at 2026-01-01T00:00:00Z");
 
     @Override
     public CompletionStage<FederationStatus> status() {
@@ -42,12 +42,14 @@ final class FakeFederation implements FederationControl {
     }
 
     @Override
-    public CompletionStage<Optional<ConnectionStep>> probe(DomainPair pair, Consumer<ConnectionStep> steps) {
+    public CompletionStage<Optional<ConnectionStepResult>> probe(
+            DomainPair pair, Consumer<ConnectionStepResult> steps) {
         boolean works = pair.remote().equals("example.org");
-        steps.accept(new ConnectionStep(Kind.TCP, true, "connected to 192.0.2.7:5269"));
+        steps.accept(new ConnectionStepResult(Kind.TCP, true, "connected to 192.0.2.7:5269"));
         steps.accept(
                 works
-                        ? new ConnectionStep(Kind.AUTHENTICATION, true, "example.org has accepted " + pair.local())
+                        ? new ConnectionStepResult(
+                                Kind.AUTHENTICATION, true, "example.org has accepted " + pair.local())
                         : EXPIRED);
         return CompletableFuture.completedFuture(works ? Optional.empty() : Optional.of(EXPIRED));
     }

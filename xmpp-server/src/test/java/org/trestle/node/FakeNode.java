@@ -19,12 +19,12 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
-import org.trestle.auth.accounts.Operators;
+import org.trestle.auth.accounts.OperatorAccountStore;
+import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.auth.accounts.ServedDomains;
 import org.trestle.auth.accounts.SshAccess;
-import org.trestle.auth.accounts.TableAccounts;
 import org.trestle.auth.callbridge.CallBridges;
-import org.trestle.auth.callbridge.TableCallBridges;
+import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
 import org.trestle.auth.ldap.LdapSettingsStore;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.cluster.api.Cluster;
@@ -79,8 +79,8 @@ import org.trestle.node.sessions.FakeNodeRpc;
 import org.trestle.node.sessions.LoginJournal;
 import org.trestle.node.sessions.ResolvedRefusalTracker;
 import org.trestle.node.sessions.SessionQuery;
-import org.trestle.node.settings.NodeState;
-import org.trestle.node.settings.NodeStateManager;
+import org.trestle.node.settings.LocalNodeSettings;
+import org.trestle.node.settings.LocalNodeSettingsManager;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.spaces.BridgeConfigWriter;
 import org.trestle.node.spaces.BridgeSetupCommands;
@@ -115,13 +115,13 @@ import org.trestle.xmpp.server.RedirectTargets;
 final class FakeNode extends FakeMembership implements XmppControl {
 
     private final SecureRandom random = new CountingRandom();
-    private final CallBridges callBridges = new TableCallBridges(tables, random);
-    private final Accounts accounts = new TableAccounts(
+    private final CallBridges callBridges = new ReplicatedCallBridgeStore(tables, random);
+    private final Accounts accounts = new ReplicatedAccountStore(
             tables,
             new KeyDerivation(random, 1, 16),
             InstantSource.system(),
             ServedDomains.only(new SharedSettings(tables)::domainNames));
-    private final Operators operators = new Operators(tables, new KeyDerivation(random, 1, 16));
+    private final OperatorAccountStore operators = new OperatorAccountStore(tables, new KeyDerivation(random, 1, 16));
     private final Path data;
     private final PkiDirectory files;
     private final Directory directory = new LocalDirectory();
@@ -164,8 +164,8 @@ final class FakeNode extends FakeMembership implements XmppControl {
     private final BackupCreator snapshots;
     private final SupportCommands.Dependencies support;
     private final SyslogCommands syslog;
-    private final NodeStateManager changes;
-    private NodeState state = NodeState.NEW;
+    private final LocalNodeSettingsManager changes;
+    private LocalNodeSettings state = LocalNodeSettings.NEW;
     final FakeTurn turn = new FakeTurn(new TurnTables(tables, random), this);
     private @Nullable String drainedTo;
     private DrainProgress remaining = new DrainProgress(3, 2, null, false);
@@ -176,7 +176,7 @@ final class FakeNode extends FakeMembership implements XmppControl {
             Files.write(Files.createDirectories(data.resolve("tls")).resolve("ssh.key"), key.readAllBytes());
         }
         files = PkiDirectory.in(data);
-        changes = new NodeStateManager(data, NodeState.NEW, unused -> {}, new SimpleMeterRegistry());
+        changes = new LocalNodeSettingsManager(data, LocalNodeSettings.NEW, unused -> {}, new SimpleMeterRegistry());
         sessionQuery(second, Stream.of(online("bob@example.com/desk", ConnectedPeerInfo.Role.AWAY, "10.61.7.9")));
         sessionQuery = sessionQuery(
                 questions,
@@ -470,12 +470,12 @@ final class FakeNode extends FakeMembership implements XmppControl {
     }
 
     @Override
-    public NodeState state() {
+    public LocalNodeSettings state() {
         return state;
     }
 
     @Override
-    public void change(NodeState after) {
+    public void change(LocalNodeSettings after) {
         state = after;
     }
 
@@ -516,7 +516,7 @@ final class FakeNode extends FakeMembership implements XmppControl {
 
     @Override
     public ServiceStatus status() {
-        NodeState.Certificate certificate = state.certificate();
+        LocalNodeSettings.Certificate certificate = state.certificate();
         return new ServiceStatus(
                 state.enabled(),
                 state.enabled() ? "XMPP server running" : "XMPP server not running (disabled)",

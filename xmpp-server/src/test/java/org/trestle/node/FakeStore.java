@@ -14,8 +14,8 @@ import org.trestle.store.KeyedPage;
 import org.trestle.store.Store;
 import org.trestle.store.StoreListener;
 import org.trestle.store.StoreWrite;
+import org.trestle.store.replica.CommittedRecordDispatcher;
 import org.trestle.store.replica.ReplicatedStore;
-import org.trestle.store.replica.StoreFeed;
 
 /** The empty stores of the two members of a {@link FakeNode}. */
 final class FakeStore {
@@ -57,6 +57,7 @@ final class FakeStore {
     }
 
     private static ReplicatedStore store(Cluster cluster) {
-        return new ReplicatedStore(new StoreFeed(null), cluster, new FrozenTimers(), new SimpleMeterRegistry());
+        return new ReplicatedStore(
+                new CommittedRecordDispatcher(null), cluster, new FrozenTimers(), new SimpleMeterRegistry());
     }
 }

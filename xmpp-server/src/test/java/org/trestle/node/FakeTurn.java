@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.trestle.node.settings.NodeState;
-import org.trestle.node.settings.TurnState;
+import org.trestle.node.settings.LocalNodeSettings;
+import org.trestle.node.settings.LocalTurnSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.turn.ClusterRelayProber;
 import org.trestle.node.turn.ClusterRelays;
@@ -71,12 +71,12 @@ final class FakeTurn implements TurnControl {
     }
 
     @Override
-    public TurnState state() {
+    public LocalTurnSettings state() {
         return node.state().turn();
     }
 
     @Override
-    public void change(TurnState after) throws ConsoleException {
+    public void change(LocalTurnSettings after) throws ConsoleException {
         node.change(node.state().withTurn(after));
     }
 
@@ -98,8 +98,8 @@ final class FakeTurn implements TurnControl {
 
     @Override
     public RelayStatus status() {
-        TurnState turn = state();
-        NodeState.Certificate certificate = turn.certificate();
+        LocalTurnSettings turn = state();
+        LocalNodeSettings.Certificate certificate = turn.certificate();
         Integer tlsPort = turn.tlsPort();
         List<String> listen = turn.listen();
         boolean running = enabled() || draining && allocations > 0;

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.net.ServerIdentity;
-import org.trestle.net.ServerKeys;
+import org.trestle.net.SniKeyManager;
 import org.trestle.net.buffer.BufferBudgets;
 import org.trestle.node.pki.IdentityFiles;
 import org.trestle.node.pki.InMemoryHandshake;
@@ -45,7 +45,7 @@ final class KeyKindsTest {
     void connects(String kind) throws Exception {
         TestCa root = TestCa.root("Root");
         TestCa lower = root.intermediate("Lower");
-        ServerKeys keys = new ServerKeys(identity(root, lower, TestCa.ec("secp256r1")));
+        SniKeyManager keys = new SniKeyManager(identity(root, lower, TestCa.ec("secp256r1")));
         NodeOptions defaults = NodeOptions.load(null, data);
         XmppSettingsFactory options = new XmppSettingsFactory(
                 defaults.node(),

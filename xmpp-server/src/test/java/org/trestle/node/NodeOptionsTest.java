@@ -22,7 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.auth.attempts.AnonymousLoginLimiter;
 import org.trestle.auth.attempts.AttemptLimits;
-import org.trestle.auth.cert.NameSource;
+import org.trestle.auth.cert.CertificateJidField;
 import org.trestle.node.acme.AcmeConfig;
 import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.config.NodeConfig;
@@ -49,7 +49,7 @@ final class NodeOptionsTest {
                         AttemptLimits.DEFAULT,
                         AnonymousLoginLimiter.Limits.DEFAULT,
                         null,
-                        List.of(NameSource.XMPP_ADDR)),
+                        List.of(CertificateJidField.XMPP_ADDR)),
                 config.xmpp().clients());
     }
 

@@ -11,9 +11,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.node.console.CheckOutcome;
+import org.trestle.node.console.DiagnosedFunction;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.RecordingTerminal;
-import org.trestle.node.console.ServerFunction;
 import org.trestle.node.diagnostics.outside.OutsideCheck;
 import org.trestle.node.diagnostics.outside.OutsideReport;
 import org.trestle.node.diagnostics.outside.RelayPathChecks;
@@ -37,7 +37,7 @@ final class OutsideEvidenceTest {
         outside = node.outside;
     }
 
-    private CheckOutcome outcome(ServerFunction function) throws ConsoleException {
+    private CheckOutcome outcome(DiagnosedFunction function) throws ConsoleException {
         return CheckOutcome.worst(outside.capability().findings().stream()
                 .filter(finding -> finding.functions().contains(function))
                 .map(Finding::outcome));
@@ -59,40 +59,40 @@ final class OutsideEvidenceTest {
         for (String source : List.of("10.61.7.9", "127.0.0.1", "fe80::1", "fd00::9", outside.relayHost)) {
             outside.call(source);
         }
-        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(ServerFunction.MEDIA));
-        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(ServerFunction.LOGINS));
+        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(DiagnosedFunction.MEDIA));
+        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(DiagnosedFunction.LOGINS));
     }
 
     @Test
     void theListeningPortAloneDoesNotProveMedia() throws Exception {
         outside.allocate(OUTSIDE);
-        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(ServerFunction.MEDIA));
+        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(DiagnosedFunction.MEDIA));
     }
 
     @Test
     void evidenceExpires() throws Exception {
         outside.call(OUTSIDE);
-        assertEquals(CheckOutcome.VERIFIED, outcome(ServerFunction.MEDIA));
+        assertEquals(CheckOutcome.VERIFIED, outcome(DiagnosedFunction.MEDIA));
         outside.advance(Duration.ofMinutes(61));
-        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(ServerFunction.MEDIA));
-        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(ServerFunction.LOGINS));
+        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(DiagnosedFunction.MEDIA));
+        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(DiagnosedFunction.LOGINS));
     }
 
     @Test
     void aNewPublicAddressNeedsNewEvidence() throws Exception {
         outside.call(OUTSIDE);
         outside.relayHost = "203.0.113.2";
-        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(ServerFunction.MEDIA));
+        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(DiagnosedFunction.MEDIA));
     }
 
     @Test
     void aPrivateRelayAddressFailsOnceOutsideUsersExist() throws Exception {
         outside.relayHost = "10.61.7.1";
         outside.login("10.61.7.9");
-        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(ServerFunction.MEDIA));
-        assertEquals(CheckOutcome.VERIFIED, outcome(ServerFunction.LOGINS));
+        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(DiagnosedFunction.MEDIA));
+        assertEquals(CheckOutcome.VERIFIED, outcome(DiagnosedFunction.LOGINS));
         outside.login(OUTSIDE);
-        assertEquals(CheckOutcome.FAILED, outcome(ServerFunction.MEDIA));
+        assertEquals(CheckOutcome.FAILED, outcome(DiagnosedFunction.MEDIA));
     }
 
     @Test
@@ -100,17 +100,17 @@ final class OutsideEvidenceTest {
         outside.call(OUTSIDE);
         outside.advance(Duration.ofMinutes(1));
         report(OUTSIDE, Duration.ZERO, udpBlocked());
-        assertEquals(CheckOutcome.FAILED, outcome(ServerFunction.MEDIA));
+        assertEquals(CheckOutcome.FAILED, outcome(DiagnosedFunction.MEDIA));
         outside.advance(Duration.ofMinutes(1));
         outside.call(OUTSIDE);
-        assertEquals(CheckOutcome.VERIFIED, outcome(ServerFunction.MEDIA));
+        assertEquals(CheckOutcome.VERIFIED, outcome(DiagnosedFunction.MEDIA));
     }
 
     @Test
     void reportsFromInsideAndOldReportsAreRefused() throws Exception {
         assertTrue(report("192.168.1.5", Duration.ZERO, udpBlocked()).contains("is inside the site"));
         assertTrue(report(OUTSIDE, Duration.ofHours(2), udpBlocked()).contains("run the probe again"));
-        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(ServerFunction.MEDIA));
+        assertEquals(CheckOutcome.NOT_VERIFIED, outcome(DiagnosedFunction.MEDIA));
     }
 
     @Test

@@ -30,10 +30,10 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.io.TempDir;
+import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.ServerIdentity;
-import org.trestle.net.ServerKeys;
 import org.trestle.net.ServerTls;
-import org.trestle.net.Transports;
+import org.trestle.net.SniKeyManager;
 import org.trestle.net.http.HttpLimits;
 import org.trestle.net.http.HttpServer;
 import org.trestle.net.peer.ProxyProtocol;
@@ -61,7 +61,7 @@ import org.trestle.xmpp.stream.FakeHost;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.TestCertificate;
 import org.trestle.xmpp.stream.WireClient;
-import org.trestle.xmpp.stream.c2s.ClientListener;
+import org.trestle.xmpp.stream.c2s.ClientPortListener;
 import org.trestle.xmpp.stream.c2s.ClientSettings;
 import org.trestle.xmpp.stream.transport.tcp.StreamServer;
 import org.trestle.xmpp.stream.transport.tcp.XmppTls;
@@ -91,12 +91,12 @@ abstract class SharedPortHarness {
     static NodeRelay relay;
     static ServerIdentity xmppIdentity;
     static ServerIdentity turnIdentity;
-    static ServerKeys xmppKeys;
+    static SniKeyManager xmppKeys;
     static SslContext xmppTls;
     static SslContext turnTls;
 
     final FakeHost host = new FakeHost();
-    final StreamServer streams = ClientListener.withoutPort(
+    final StreamServer streams = ClientPortListener.withoutPort(
             new ClientSettings(true, 3, ClientSettings.DEFAULT.limits()), () -> xmppTls, host);
 
     @Nullable
@@ -107,13 +107,13 @@ abstract class SharedPortHarness {
 
     @BeforeAll
     static void start() throws Exception {
-        group = Transports.group(1, "shared-test");
+        group = NettyTransportSelector.group(1, "shared-test");
         ResourceLeakDetector.setLevel(ResourceLeakDetector.Level.PARANOID);
         xmppIdentity = identity("xmpp", "example.com");
         turnIdentity = identity("turn", "turn.example.com", "127.0.0.1");
-        xmppKeys = new ServerKeys(xmppIdentity);
+        xmppKeys = new SniKeyManager(xmppIdentity);
         xmppTls = XmppTls.forClients(xmppKeys, List.of(CLIENT.certificate()), ServerTls.Provider.AUTO);
-        ServerKeys turnKeys = new ServerKeys(turnIdentity);
+        SniKeyManager turnKeys = new SniKeyManager(turnIdentity);
         turnTls = TurnTls.streams(turnKeys);
         TurnConfig config = TurnOptions.read(ConfigFile.read(Files.writeString(
                 directory.resolve("turn.conf"),
@@ -164,7 +164,7 @@ abstract class SharedPortHarness {
     }
 
     void open(Predicate<InetAddress> proxies, DetectionLimits limits) throws Exception {
-        CertificateNames names = new CertificateNames(() -> turnIdentity, xmppKeys, () -> null);
+        SniServiceMatcher names = new SniServiceMatcher(() -> turnIdentity, xmppKeys, () -> null);
         List<PortService> services = List.of(
                 new XmppPortService(() -> xmppTls, (channel, peer) -> {
                     if (xmppRuns) {

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.trestle.auth.sasl.SaslChannel;
+import org.trestle.auth.sasl.SaslConnectionProperties;
 import org.trestle.net.ServerIdentity;
 import org.trestle.net.port.DetectionLimits;
 import org.trestle.turn.probe.ProbeTarget.Protocol;
@@ -38,7 +38,7 @@ final class SharedPortTest extends SharedPortHarness {
             assertEquals("xmpp-client", client.applicationProtocol());
             assertEquals(xmppIdentity.chain().get(0), client.serverCertificate());
             echoes(client);
-            SaslChannel channel = present(host.mechanisms.channel);
+            SaslConnectionProperties channel = present(host.mechanisms.channel);
             assertTrue(channel.secured());
             assertEquals(List.of(CLIENT.certificate()), channel.certificates());
             assertTrue(channel.bindings().types().contains("tls-server-end-point"));

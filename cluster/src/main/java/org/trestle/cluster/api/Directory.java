@@ -38,9 +38,9 @@ public interface Directory {
         /** The session has moved to another node. */
         default void moved(Binding before, Binding after) {}
 
-        default void attached(Attachment attachment) {}
+        default void attached(ComponentConnectionEntry attachment) {}
 
-        default void detached(Attachment attachment, Cause cause) {}
+        default void detached(ComponentConnectionEntry attachment, Cause cause) {}
 
         /**
          * Called when all directory entries of a lost node have been removed together. A call of {@code unbound} for
@@ -85,7 +85,7 @@ public interface Directory {
      * Registers a connection of a component and makes it the active connection of its domain. Like {@link #bind}, it
      * completes when every reachable node has applied the entry.
      */
-    CompletionStage<Attachment> attach(String domain, String connection);
+    CompletionStage<ComponentConnectionEntry> attach(String domain, String connection);
 
     CompletionStage<Void> detach(String domain, String connection);
 
@@ -102,10 +102,10 @@ public interface Directory {
 
     /** The active connection of a component, or null when there is none. */
     @Nullable
-    Attachment active(String domain);
+    ComponentConnectionEntry active(String domain);
 
     /** All connections of a component, newest (active) first. */
-    List<Attachment> attachments(String domain);
+    List<ComponentConnectionEntry> attachments(String domain);
 
     /** Returns the log index that this view has applied. A binding with a higher {@link Binding#index} is newer. */
     long appliedIndex();

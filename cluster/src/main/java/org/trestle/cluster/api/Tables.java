@@ -81,7 +81,7 @@ public interface Tables {
     }
 
     /** Returns a snapshot of all tables at one log index. */
-    TablesImage image();
+    TablesSnapshot image();
 
     /**
      * Stages one piece of a change that is too large for one log entry. It has no effect until {@link #commitStaged},

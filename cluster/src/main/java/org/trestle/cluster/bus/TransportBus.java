@@ -71,8 +71,8 @@ public final class TransportBus implements NodeBus {
     private final Counter stale;
     private final Counter repeated;
     private final Counter returned;
-    private final Map<EventExecutor, LoopSender> senders = new ConcurrentHashMap<>();
-    private final Map<Integer, LoopSender> lanes = new ConcurrentHashMap<>();
+    private final Map<EventExecutor, EventLoopFrameSender> senders = new ConcurrentHashMap<>();
+    private final Map<Integer, EventLoopFrameSender> lanes = new ConcurrentHashMap<>();
     private final AtomicInteger loops = new AtomicInteger();
     /** The number of event loops that still have to look for undeliverable frames after a node's epoch has ended. */
     private final AtomicInteger pendingChecks = new AtomicInteger();
@@ -128,7 +128,7 @@ public final class TransportBus implements NodeBus {
 
     @Override
     public boolean admits(NodeId node, int bytes, Priority priority) {
-        LoopSender sender = sender();
+        EventLoopFrameSender sender = sender();
         return sender.loop().inEventLoop() ? sender.admits(node, bytes, priority) : budget.admits(bytes, priority);
     }
 
@@ -149,7 +149,7 @@ public final class TransportBus implements NodeBus {
     }
 
     private SendResult send(NodeId node, ByteBuf frame, boolean queueIfDown) {
-        LoopSender sender = sender();
+        EventLoopFrameSender sender = sender();
         if (sender.loop().inEventLoop()) {
             return counted(sender.send(node, frame, queueIfDown, null));
         }
@@ -163,7 +163,7 @@ public final class TransportBus implements NodeBus {
 
     @Override
     public boolean holdUntilServing(ByteBuf frame) {
-        LoopSender sender = sender();
+        EventLoopFrameSender sender = sender();
         if (sender.loop().inEventLoop()) {
             return sender.keep(transport.self(), frame, nanos(), position());
         }
@@ -173,7 +173,7 @@ public final class TransportBus implements NodeBus {
 
     @Override
     public void onAcknowledged(Runnable task) {
-        LoopSender sender = sender();
+        EventLoopFrameSender sender = sender();
         if (sender.loop().inEventLoop()) {
             sender.onAcknowledged(task);
         } else {
@@ -192,8 +192,8 @@ public final class TransportBus implements NodeBus {
                 () -> onAll((sender, done) -> sender.loop().execute(() -> sender.onAcknowledged(done)), task));
     }
 
-    private void onAll(BiConsumer<LoopSender, Runnable> work, Runnable task) {
-        List<LoopSender> all = List.copyOf(lanes.values());
+    private void onAll(BiConsumer<EventLoopFrameSender, Runnable> work, Runnable task) {
+        List<EventLoopFrameSender> all = List.copyOf(lanes.values());
         AtomicInteger remaining = new AtomicInteger(all.size() + 1);
         Runnable onAck = () -> {
             if (remaining.decrementAndGet() == 0) {
@@ -206,7 +206,7 @@ public final class TransportBus implements NodeBus {
 
     @Override
     public void returnFramesNow() {
-        LoopSender sender = sender();
+        EventLoopFrameSender sender = sender();
         if (sender.loop().inEventLoop()) {
             sender.returnFramesNow();
         }
@@ -227,15 +227,16 @@ public final class TransportBus implements NodeBus {
         return verdict;
     }
 
-    private LoopSender sender() {
+    private EventLoopFrameSender sender() {
         EventExecutor loop = transport.loop();
-        LoopSender known = senders.get(loop);
+        EventLoopFrameSender known = senders.get(loop);
         return known != null ? known : senders.computeIfAbsent(loop, this::fresh);
     }
 
-    private LoopSender fresh(EventExecutor loop) {
+    private EventLoopFrameSender fresh(EventExecutor loop) {
         int lane = loops.getAndIncrement();
-        LoopSender sender = new LoopSender(this, loop, loop instanceof EventLoop ? timers.on(loop) : timers, lane);
+        EventLoopFrameSender sender =
+                new EventLoopFrameSender(this, loop, loop instanceof EventLoop ? timers.on(loop) : timers, lane);
         lanes.put(lane, sender);
         return sender;
     }
@@ -280,7 +281,7 @@ public final class TransportBus implements NodeBus {
      * source or destination node has ended. Call it when a node's epoch begins or ends.
      */
     public void checkEpochs() {
-        for (LoopSender sender : lanes.values()) {
+        for (EventLoopFrameSender sender : lanes.values()) {
             pendingChecks.incrementAndGet();
             sender.loop().execute(() -> {
                 try {
@@ -334,7 +335,7 @@ public final class TransportBus implements NodeBus {
     private void onAcks(NodeId from, ByteBuf acks) {
         while (acks.readableBytes() >= FrameHeader.LENGTH) {
             FrameHeader ack = FrameHeader.read(acks);
-            LoopSender sender = lanes.get(ack.lane() & ~FrameHeader.PASSED);
+            EventLoopFrameSender sender = lanes.get(ack.lane() & ~FrameHeader.PASSED);
             if (sender != null) {
                 sender.loop().execute(() -> sender.acknowledged(from, ack));
             }
@@ -405,7 +406,7 @@ public final class TransportBus implements NodeBus {
                 .toArray(CompletableFuture[]::new));
     }
 
-    private void awaitSettled(LoopSender sender, long end, CompletableFuture<Void> settled) {
+    private void awaitSettled(EventLoopFrameSender sender, long end, CompletableFuture<Void> settled) {
         sender.loop().execute(() -> {
             if (sender.isSettled() || nanos() - end >= 0) {
                 settled.complete(null);
@@ -421,11 +422,11 @@ public final class TransportBus implements NodeBus {
      *
      * @param files a serial executor for file I/O
      */
-    public void resume(HeldFrameStore held, Executor files) {
+    public void resume(UnacknowledgedFrameStore held, Executor files) {
         files.execute(() -> {
-            List<HeldFrameStore.Held> frames = held.read();
+            List<UnacknowledgedFrameStore.Held> frames = held.read();
             if (!frames.isEmpty()) {
-                LoopSender sender = sender();
+                EventLoopFrameSender sender = sender();
                 sender.loop().execute(() -> {
                     frames.forEach(each -> sender.keep(
                             each.node(), Unpooled.wrappedBuffer(each.frame()), nanos(each.at()), each.position()));
@@ -440,24 +441,25 @@ public final class TransportBus implements NodeBus {
     }
 
     /** Stops sending and returning frames, and saves the unacknowledged ones in {@code held} using {@code files}. */
-    public CompletionStage<Void> close(HeldFrameStore held, Executor files) {
+    public CompletionStage<Void> close(UnacknowledgedFrameStore held, Executor files) {
         returnHandler = null;
-        Queue<HeldFrameStore.Held> remaining = new ConcurrentLinkedQueue<>();
+        Queue<UnacknowledgedFrameStore.Held> remaining = new ConcurrentLinkedQueue<>();
         return CompletableFuture.allOf(lanes.values().stream()
                         .map(sender -> CompletableFuture.runAsync(
                                 () -> sender.close().forEach(sent -> remaining.add(held(sent))), sender.loop()))
                         .toArray(CompletableFuture[]::new))
                 .thenRunAsync(
                         () -> held.write(remaining.stream()
-                                .sorted(Comparator.comparing(HeldFrameStore.Held::at))
+                                .sorted(Comparator.comparing(UnacknowledgedFrameStore.Held::at))
                                 .toList()),
                         files);
     }
 
-    private HeldFrameStore.Held held(OutgoingFrames.Sent sent) {
+    private UnacknowledgedFrameStore.Held held(OutgoingFrames.Sent sent) {
         ByteBuf frame = sent.frame().skipBytes(FrameHeader.LENGTH);
         try {
-            return new HeldFrameStore.Held(sent.node(), ByteBufUtil.getBytes(frame), at(sent), sent.position());
+            return new UnacknowledgedFrameStore.Held(
+                    sent.node(), ByteBufUtil.getBytes(frame), at(sent), sent.position());
         } finally {
             frame.release();
         }

@@ -49,7 +49,7 @@ public final class Liveness implements AutoCloseable {
     private final ReplicatedLog log;
     private final MemberView members;
     private final LivenessCommands announcer;
-    private final Lease lease;
+    private final LeaseTiming lease;
     private final Timers timers;
     private final Executor loop;
     private final Executor notifier;
@@ -96,7 +96,7 @@ public final class Liveness implements AutoCloseable {
             ReplicatedLog log,
             MemberView members,
             LivenessCommands announcer,
-            Lease lease,
+            LeaseTiming lease,
             Timers timers,
             Executor loop,
             Executor notifier) {
@@ -140,7 +140,7 @@ public final class Liveness implements AutoCloseable {
             ReplicatedLog log,
             MemberView members,
             LivenessCommands announcer,
-            Lease lease,
+            LeaseTiming lease,
             Timers timers,
             Executor loop,
             Executor notifier) {

@@ -22,7 +22,7 @@ final class LostMemberDetector {
     private final MemberView members;
     private final MemberPinger pings;
     private final LivenessCommands announcer;
-    private final Lease lease;
+    private final LeaseTiming lease;
     private final Executor loop;
     private final Map<NodeId, Epoch> epochs = new HashMap<>();
     private final Map<NodeId, Long> declaring = new HashMap<>();
@@ -42,7 +42,7 @@ final class LostMemberDetector {
             MemberView members,
             MemberPinger pings,
             LivenessCommands announcer,
-            Lease lease,
+            LeaseTiming lease,
             Executor loop) {
         this.transport = transport;
         this.members = members;

@@ -2,13 +2,13 @@ package org.trestle.cluster.membership;
 
 import java.util.ArrayList;
 import java.util.List;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.VersionedEncoding;
 
 /** The messages with which a joining node requests admission from a member. */
 public final class AdmissionProtocol {
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     /** The RPC subject of the admission request. */
     public static final String SUBJECT = "join.hello";
@@ -37,7 +37,7 @@ public final class AdmissionProtocol {
                 out.writeUTF(name);
                 out.writeUTF(cluster.toString());
                 out.writeUTF(client.toString());
-                ByteFormat.bytes(out, request);
+                VersionedEncoding.bytes(out, request);
                 out.writeBoolean(force);
             });
         }
@@ -51,7 +51,7 @@ public final class AdmissionProtocol {
                             in.readUTF(),
                             NodeAddress.parse(in.readUTF(), 1),
                             NodeAddress.parse(in.readUTF(), 1),
-                            ByteFormat.bytes(in),
+                            VersionedEncoding.bytes(in),
                             in.readBoolean()));
         }
 
@@ -70,13 +70,14 @@ public final class AdmissionProtocol {
     public record SignedRequest(byte[] proof, byte[] body) {
         public byte[] encode() {
             return FORMAT.write(out -> {
-                ByteFormat.bytes(out, proof);
-                ByteFormat.bytes(out, body);
+                VersionedEncoding.bytes(out, proof);
+                VersionedEncoding.bytes(out, body);
             });
         }
 
         public static SignedRequest decode(byte[] bytes) {
-            return FORMAT.read(bytes, in -> new SignedRequest(ByteFormat.bytes(in), ByteFormat.bytes(in)));
+            return FORMAT.read(
+                    bytes, in -> new SignedRequest(VersionedEncoding.bytes(in), VersionedEncoding.bytes(in)));
         }
 
         @Override
@@ -119,9 +120,9 @@ public final class AdmissionProtocol {
         public byte[] encode() {
             return FORMAT.write(out -> {
                 out.writeUTF(verdict.name());
-                ByteFormat.bytes(out, reason.getBytes(java.nio.charset.StandardCharsets.UTF_8));
-                ByteFormat.bytes(out, certificate);
-                ByteFormat.bytes(out, ca);
+                VersionedEncoding.bytes(out, reason.getBytes(java.nio.charset.StandardCharsets.UTF_8));
+                VersionedEncoding.bytes(out, certificate);
+                VersionedEncoding.bytes(out, ca);
                 out.writeInt(members.size());
                 for (Member member : members) {
                     out.writeUTF(member.id().value());
@@ -135,9 +136,9 @@ public final class AdmissionProtocol {
         public static Response decode(byte[] bytes) {
             return FORMAT.read(bytes, in -> {
                 Verdict verdict = Verdict.valueOf(in.readUTF());
-                String reason = new String(ByteFormat.bytes(in), java.nio.charset.StandardCharsets.UTF_8);
-                byte[] certificate = ByteFormat.bytes(in);
-                byte[] ca = ByteFormat.bytes(in);
+                String reason = new String(VersionedEncoding.bytes(in), java.nio.charset.StandardCharsets.UTF_8);
+                byte[] certificate = VersionedEncoding.bytes(in);
+                byte[] ca = VersionedEncoding.bytes(in);
                 int count = in.readInt();
                 if (count < 0 || count > MAX_MEMBERS) {
                     throw new IllegalArgumentException(count + " members");

@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.ByteFormat;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.NodeAddress;
+import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * The result of asking the other initial nodes whether a cluster already exists. A new node may bootstrap a cluster
@@ -18,7 +18,7 @@ import org.trestle.cluster.api.NodeAddress;
  * @param unreachable the error for each node that did not answer
  */
 record BootstrapDiscovery(@Nullable NodeAddress member, List<String> unreachable) {
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     static byte[] answer(boolean clustered) {
         return FORMAT.write(out -> out.writeBoolean(clustered));
@@ -34,7 +34,8 @@ record BootstrapDiscovery(@Nullable NodeAddress member, List<String> unreachable
                     .call(client, other, MembershipRequestHandler.CLUSTERED, new byte[0])
                     .handle((answer, failure) -> {
                         if (failure != null) {
-                            return new BootstrapDiscovery(null, List.of(Failures.describe(Failures.cause(failure))));
+                            return new BootstrapDiscovery(
+                                    null, List.of(FailureCauses.describe(FailureCauses.cause(failure))));
                         }
                         boolean clustered = FORMAT.read(answer, in -> in.readBoolean());
                         return new BootstrapDiscovery(clustered ? other : null, List.of());

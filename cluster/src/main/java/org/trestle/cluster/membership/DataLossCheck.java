@@ -31,7 +31,7 @@ final class DataLossCheck {
 
     private final String invitation;
     private final Function<byte[], CompletionStage<byte[]>> member;
-    private final DataLoss losses = new DataLoss();
+    private final RowsLostOnJoin losses = new RowsLostOnJoin();
     private final Set<String> replaced = new TreeSet<>();
 
     /** @param member sends an encoded {@link TableDiffProtocol.DiffRequest} to a member and returns the response */
@@ -44,7 +44,7 @@ final class DataLossCheck {
      * Finds the local rows that the cluster lacks or stores with another value. Tables whose name begins with a dot are
      * skipped, because the nodes generate their contents and no operator would miss them.
      */
-    CompletionStage<DataLoss> run(Tables tables, Iterable<String> names) {
+    CompletionStage<RowsLostOnJoin> run(Tables tables, Iterable<String> names) {
         CompletionStage<Void> done = CompletableFuture.completedFuture(null);
         for (String name : names) {
             if (!name.equals(MembershipRows.TABLE) && !name.startsWith(".") && !TRANSIENT_TABLES.contains(name)) {

@@ -11,7 +11,7 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.disk.DurableFiles;
@@ -31,13 +31,13 @@ final class JoinCompletion {
     private static final Duration SERVING_TIMEOUT = Duration.ofSeconds(20);
     private static final Duration VOTER_TIMEOUT = Duration.ofSeconds(30);
 
-    private final MembershipHost host;
+    private final MembershipNodeOperations host;
     private final SelfRemovalRequest leaveNotice;
     private final CrashPoint crashes;
     private final MembershipJournal journal;
     private final MembershipDirectories directories;
 
-    JoinCompletion(MembershipHost host, NonMemberClient client, CrashPoint crashes) {
+    JoinCompletion(MembershipNodeOperations host, NonMemberClient client, CrashPoint crashes) {
         this.host = host;
         this.leaveNotice = new SelfRemovalRequest(host, client);
         this.crashes = crashes;
@@ -86,7 +86,7 @@ final class JoinCompletion {
                 .handleAsync(
                         (voting, failure) -> failure == null
                                 ? CompletableFuture.<Void>completedStage(null)
-                                : abandon(Failures.describe(failure), progress),
+                                : abandon(FailureCauses.describe(failure), progress),
                         host.files())
                 .thenCompose(stage -> stage);
     }
@@ -113,7 +113,7 @@ final class JoinCompletion {
                                 + "Print a new token and try again.")
                         : StepRunner.<Void>refuse("joining failed: " + reason
                                 + ", and no member confirmed that the attempt was discarded ("
-                                + Failures.describe(failure)
+                                + FailureCauses.describe(failure)
                                 + "). This node refuses connections until it is a voter: run the same command again "
                                 + "once the members can be reached, or cancel the join with \"xmpp cluster remove\"."))
                 .thenCompose(stage -> stage);

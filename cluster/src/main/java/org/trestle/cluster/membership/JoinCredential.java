@@ -2,7 +2,7 @@ package org.trestle.cluster.membership;
 
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.pki.InviteToken;
 import org.trestle.cluster.pki.TrustBundle;
@@ -32,7 +32,7 @@ sealed interface JoinCredential {
         if (this instanceof Trusted trusted) {
             byte[] unproven = new AdmissionProtocol.SignedRequest(new byte[0], request).encode();
             return client.callWithTrustBundle(member, trusted.own(), trusted.bundle(), subject, unproven)
-                    .exceptionallyCompose(failure -> StepRunner.refuse(Failures.describe(failure)
+                    .exceptionallyCompose(failure -> StepRunner.refuse(FailureCauses.describe(failure)
                             + ". If the address is correct, install a bundle with the certificates of both nodes "
                             + "on both nodes: \"xmpp cluster trust <bundle>\"."));
         }

@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.ClusterStatus;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.disk.DurableFiles;
@@ -44,7 +44,7 @@ final class JoinProcedure {
 
     private static final Duration RATE_LIMIT_RETRY_DELAY = Duration.ofSeconds(2);
 
-    private final MembershipHost host;
+    private final MembershipNodeOperations host;
     private final NonMemberClient client;
     private final CrashPoint crashes;
     private final JoinCompletion completion;
@@ -68,7 +68,8 @@ final class JoinProcedure {
         }
     }
 
-    JoinProcedure(MembershipHost host, NonMemberClient client, JoinCompletion completion, CrashPoint crashes) {
+    JoinProcedure(
+            MembershipNodeOperations host, NonMemberClient client, JoinCompletion completion, CrashPoint crashes) {
         this.host = host;
         this.client = client;
         this.completion = completion;
@@ -89,7 +90,7 @@ final class JoinProcedure {
         try {
             unfinished = journal.read();
         } catch (IOException unreadable) {
-            return StepRunner.refuse(Failures.describe(unreadable));
+            return StepRunner.refuse(FailureCauses.describe(unreadable));
         }
         if (unfinished != null && unfinished.kind() == MembershipJournal.Kind.LEAVE) {
             return StepRunner.refuse(
@@ -306,6 +307,6 @@ final class JoinProcedure {
                     arguments.answered().set(true);
                     return answer;
                 })
-                .exceptionallyCompose(failure -> StepRunner.refuse(Failures.describe(failure)));
+                .exceptionallyCompose(failure -> StepRunner.refuse(FailureCauses.describe(failure)));
     }
 }

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.ClusterStatus;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.disk.DurableFiles;
@@ -40,14 +40,14 @@ final class LeaveProcedure {
     private static final Duration SERVING_TIMEOUT = Duration.ofSeconds(20);
     private static final Duration RETRY_TIMEOUT = Duration.ofSeconds(15);
 
-    private final MembershipHost host;
+    private final MembershipNodeOperations host;
     private final SelfRemovalRequest leaveNotice;
     private final CrashPoint crashes;
     private final MembershipJournal journal;
     private final MembershipDirectories directories;
     private final TableExportFile copy;
 
-    LeaveProcedure(MembershipHost host, NonMemberClient client, CrashPoint crashes) {
+    LeaveProcedure(MembershipNodeOperations host, NonMemberClient client, CrashPoint crashes) {
         this.host = host;
         this.leaveNotice = new SelfRemovalRequest(host, client);
         this.crashes = crashes;
@@ -82,7 +82,7 @@ final class LeaveProcedure {
         try {
             unfinished = journal.read();
         } catch (IOException unreadable) {
-            return StepRunner.refuse(Failures.describe(unreadable));
+            return StepRunner.refuse(FailureCauses.describe(unreadable));
         }
         if (unfinished != null
                 && unfinished.kind() == MembershipJournal.Kind.LEAVE
@@ -154,7 +154,7 @@ final class LeaveProcedure {
                         .thenCompose(stopped -> host.start(LogEngine.Start.RESUME))
                         .thenCompose(
                                 open -> StepRunner.refuse("this node's log cannot be read without the other members ("
-                                        + Failures.describe(failure)
+                                        + FailureCauses.describe(failure)
                                         + "); nothing was changed, and the log is as it was")));
     }
 

@@ -11,10 +11,10 @@ final class MemberRemover {
     /** The maximum number of recorded removals. The oldest are dropped first. */
     private static final int MAX_REMOVAL_RECORDS = 64;
 
-    private final MembershipHost host;
+    private final MembershipNodeOperations host;
     private final CrashPoint crashes;
 
-    MemberRemover(MembershipHost host, CrashPoint crashes) {
+    MemberRemover(MembershipNodeOperations host, CrashPoint crashes) {
         this.host = host;
         this.crashes = crashes;
     }

@@ -18,7 +18,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.ClusterStatus.Peer;
 import org.trestle.cluster.api.ClusterUnavailableException;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.Membership;
 import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.api.NodeAddress;
@@ -43,7 +43,7 @@ public final class MembershipCommands implements Membership {
 
     private static final Duration QUORUM_TIMEOUT = Duration.ofSeconds(4);
 
-    private final MembershipHost host;
+    private final MembershipNodeOperations host;
     private final NonMemberClient client;
     private final MemberRemover removal;
     private final TrustBundleStore trust;
@@ -55,7 +55,8 @@ public final class MembershipCommands implements Membership {
     private volatile @Nullable MembershipStatus reportedStatus;
     private volatile CompletionStage<Void> resuming = CompletableFuture.completedFuture(null);
 
-    public MembershipCommands(MembershipHost host, NonMemberClient client, TrustBundleStore trust, CrashPoint crashes) {
+    public MembershipCommands(
+            MembershipNodeOperations host, NonMemberClient client, TrustBundleStore trust, CrashPoint crashes) {
         this.host = host;
         this.client = client;
         this.removal = new MemberRemover(host, crashes);
@@ -117,7 +118,7 @@ public final class MembershipCommands implements Membership {
         try {
             invited = token.isBlank() ? null : new JoinCredential.Invited(InviteToken.parse(token));
         } catch (IllegalArgumentException notAToken) {
-            return StepRunner.refuse(Failures.describe(notAToken));
+            return StepRunner.refuse(FailureCauses.describe(notAToken));
         }
         return exclusively(() -> {
             if (invited != null) {
@@ -182,11 +183,11 @@ public final class MembershipCommands implements Membership {
                     .cancel(progress)
                     .exceptionallyCompose(failure -> force
                             ? completion.rollBack(progress)
-                            : StepRunner.refuse(
-                                    "no member confirmed that it has removed this node (" + Failures.describe(failure)
-                                            + "). Try again when the members can be reached; or repeat the command with --force, "
-                                            + "and run \"xmpp cluster remove " + host.self()
-                                            + "\" on a member if there still is one."));
+                            : StepRunner.refuse("no member confirmed that it has removed this node ("
+                                    + FailureCauses.describe(failure)
+                                    + "). Try again when the members can be reached; or repeat the command with --force, "
+                                    + "and run \"xmpp cluster remove " + host.self()
+                                    + "\" on a member if there still is one."));
         });
     }
 
@@ -284,7 +285,7 @@ public final class MembershipCommands implements Membership {
                                 failure == null
                                         ? null
                                         : "this node is in the middle of leaving its cluster, and could not continue: "
-                                                + Failures.describe(failure)));
+                                                + FailureCauses.describe(failure)));
             }
             if (LeaveProcedure.isLeaving(unfinished)) {
                 LOG.info("leaving the cluster was interrupted; resuming it");
@@ -345,7 +346,7 @@ public final class MembershipCommands implements Membership {
                             try {
                                 return procedure.begin();
                             } catch (IOException | MembershipException refusal) {
-                                return StepRunner.refuse(Failures.describe(refusal));
+                                return StepRunner.refuse(FailureCauses.describe(refusal));
                             }
                         },
                         host.files());
@@ -361,14 +362,15 @@ public final class MembershipCommands implements Membership {
     private static <T> CompletionStage<T> withOperatorMessage(CompletionStage<T> stage) {
         Supplier<String> lost = () -> "the cluster has no quorum at this moment, so nothing can be changed";
         return stage.exceptionallyCompose(failure -> {
-            Throwable cause = Failures.cause(failure);
+            Throwable cause = FailureCauses.cause(failure);
             if (cause instanceof MembershipException) {
                 return CompletableFuture.failedFuture(cause);
             }
             LOG.debug("a membership command failed", cause);
             return cause instanceof ClusterUnavailableException
-                    ? StepRunner.refuse(lost.get() + ": " + Failures.describe(cause) + ". See \"xmpp cluster status\".")
-                    : StepRunner.refuse(Failures.describe(cause));
+                    ? StepRunner.refuse(
+                            lost.get() + ": " + FailureCauses.describe(cause) + ". See \"xmpp cluster status\".")
+                    : StepRunner.refuse(FailureCauses.describe(cause));
         });
     }
 }

@@ -10,13 +10,13 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterStatus.Peer;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.cluster.pki.ClusterCa;
 import org.trestle.cluster.pki.StoredInvite;
 import org.trestle.cluster.transport.ClockSkewDetector;
@@ -27,7 +27,7 @@ import org.trestle.cluster.transport.ClockSkewDetector;
  * because it knows best which members are alive; followers forward the request.
  */
 public final class MembershipRequestHandler {
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
     private static final String REMEDY = " Print a new one on a member with \"xmpp cluster invite\".";
 
     /** The logger name differs from the class name, so that operators' existing log filters keep working. */
@@ -54,10 +54,10 @@ public final class MembershipRequestHandler {
      */
     public static final String MOVED = "member.moved";
 
-    private final MembershipHost host;
+    private final MembershipNodeOperations host;
     private final MemberRemover removal;
 
-    public MembershipRequestHandler(MembershipHost host, CrashPoint crashes) {
+    public MembershipRequestHandler(MembershipNodeOperations host, CrashPoint crashes) {
         this.host = host;
         this.removal = new MemberRemover(host, crashes);
     }
@@ -87,8 +87,8 @@ public final class MembershipRequestHandler {
         }
         byte[] relayed = FORMAT.write(out -> {
             out.writeBoolean(trusted);
-            ByteFormat.bytes(out, binding);
-            ByteFormat.bytes(out, signedRequest);
+            VersionedEncoding.bytes(out, binding);
+            VersionedEncoding.bytes(out, signedRequest);
         });
         return leader.equals(host.self()) ? relayed(relayed) : host.callMember(leader, FORWARDED_ADMISSION, relayed);
     }
@@ -96,7 +96,8 @@ public final class MembershipRequestHandler {
     /** Handles {@link #FORWARDED_ADMISSION} from a member. */
     public CompletionStage<byte[]> relayed(byte[] message) {
         ForwardedRequest forwarded = FORMAT.read(
-                message, in -> new ForwardedRequest(in.readBoolean(), ByteFormat.bytes(in), ByteFormat.bytes(in)));
+                message,
+                in -> new ForwardedRequest(in.readBoolean(), VersionedEncoding.bytes(in), VersionedEncoding.bytes(in)));
         if (!host.log().status().leading()) {
             return answer(later("the leader is changing"));
         }
@@ -106,7 +107,7 @@ public final class MembershipRequestHandler {
         return host.tables()
                 .barrier()
                 .thenComposeAsync(read -> admit(request, signedRequest, forwarded), host.files())
-                .exceptionally(failure -> later(Failures.describe(failure)))
+                .exceptionally(failure -> later(FailureCauses.describe(failure)))
                 .thenApply(AdmissionProtocol.Response::encode);
     }
 

@@ -5,19 +5,19 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * The rows of the replicated table {@value #TABLE}, which holds the cluster's membership metadata. These rows belong to
  * one cluster and are never copied to another.
  */
 public final class MembershipRows {
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     /** The table's name. */
     public static final String TABLE = "cluster";

@@ -2,8 +2,8 @@ package org.trestle.cluster.membership;
 
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * The membership status that a cluster reports for a node.
@@ -13,7 +13,7 @@ import org.trestle.cluster.api.NodeId;
  */
 public record MembershipStatus(
         boolean member, @Nullable Instant removed, @Nullable NodeId by) {
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     /** The node is a member or is joining. */
     public static final MembershipStatus MEMBER = new MembershipStatus(true, null, null);

@@ -12,10 +12,10 @@ import org.jspecify.annotations.Nullable;
  * they have removed.
  */
 public final class MembershipStatusQuery {
-    private final MembershipHost host;
+    private final MembershipNodeOperations host;
     private final NonMemberClient client;
 
-    public MembershipStatusQuery(MembershipHost host, NonMemberClient client) {
+    public MembershipStatusQuery(MembershipNodeOperations host, NonMemberClient client) {
         this.host = host;
         this.client = client;
     }

@@ -3,16 +3,16 @@ package org.trestle.cluster.membership;
 import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.api.NodeId;
 
 /** Asks a member to remove this node from the cluster. */
 final class SelfRemovalRequest {
-    private final MembershipHost host;
+    private final MembershipNodeOperations host;
     private final MembershipStatusQuery statusQuery;
 
-    SelfRemovalRequest(MembershipHost host, NonMemberClient client) {
+    SelfRemovalRequest(MembershipNodeOperations host, NonMemberClient client) {
         this.host = host;
         this.statusQuery = new MembershipStatusQuery(host, client);
     }
@@ -34,6 +34,6 @@ final class SelfRemovalRequest {
                         .query()
                         .thenCompose(standing -> standing != null && !standing.member()
                                 ? CompletableFuture.completedFuture(null)
-                                : CompletableFuture.<Void>failedFuture(Failures.cause(failure))));
+                                : CompletableFuture.<Void>failedFuture(FailureCauses.cause(failure))));
     }
 }

@@ -8,7 +8,7 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.time.Timers;
 
@@ -105,8 +105,8 @@ final class StepRunner {
                     if (failure == null) {
                         return CompletableFuture.<T>completedStage(value);
                     }
-                    if (!retryable.test(Failures.cause(failure)) || timers.nanos() - deadline >= 0) {
-                        return CompletableFuture.<T>failedStage(Failures.cause(failure));
+                    if (!retryable.test(FailureCauses.cause(failure)) || timers.nanos() - deadline >= 0) {
+                        return CompletableFuture.<T>failedStage(FailureCauses.cause(failure));
                     }
                     return pause(timers, pause).thenCompose(over -> retry(timers, pause, deadline, attempt, retryable));
                 })

@@ -7,16 +7,16 @@ import java.security.NoSuchAlgorithmException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * The protocol that finds the rows of a joining node that the cluster lacks or stores with another value, so that
  * joining never loses data silently. Only hashes of the values are sent.
  */
 public final class TableDiffProtocol {
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     /** The RPC subject. A joining node includes the proof of its invitation. */
     public static final String SUBJECT = "join.compare";
@@ -62,7 +62,7 @@ public final class TableDiffProtocol {
                 out.writeInt(entries.size());
                 for (Entry entry : entries) {
                     out.writeUTF(entry.key());
-                    ByteFormat.bytes(out, entry.hash());
+                    VersionedEncoding.bytes(out, entry.hash());
                 }
             });
         }
@@ -77,7 +77,7 @@ public final class TableDiffProtocol {
                 }
                 List<Entry> entries = new ArrayList<>();
                 for (int i = 0; i < count; i++) {
-                    entries.add(new Entry(in.readUTF(), ByteFormat.bytes(in)));
+                    entries.add(new Entry(in.readUTF(), VersionedEncoding.bytes(in)));
                 }
                 return new DiffRequest(invitation, table, entries);
             });

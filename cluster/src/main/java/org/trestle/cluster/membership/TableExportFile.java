@@ -11,11 +11,11 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.RecordHead;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.StoreRecordSequenceHead;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.cluster.disk.DurableFiles;
 
 /**
@@ -23,7 +23,7 @@ import org.trestle.cluster.disk.DurableFiles;
  * is stored in one file, readable only by its owner, until the node has committed it to its new stand-alone log.
  */
 final class TableExportFile {
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     /** The logger name differs from the class name, so that operators' existing log filters keep working. */
     private static final Logger LOG = LoggerFactory.getLogger("org.trestle.cluster.membership.Carried");
@@ -47,10 +47,10 @@ final class TableExportFile {
      * Writes the rows of the named tables to the export file.
      *
      * @param head the position from which the node continues to number stored records. It is exported as the only row
-     *     of {@link RecordHead#TABLE}, because the other rows of that table apply only to the cluster that the node
+     *     of {@link StoreRecordSequenceHead#TABLE}, because the other rows of that table apply only to the cluster that the node
      *     leaves
      */
-    void save(Tables tables, Iterable<String> names, @Nullable RecordHead head) throws IOException {
+    void save(Tables tables, Iterable<String> names, @Nullable StoreRecordSequenceHead head) throws IOException {
         DurableFiles.write(
                 file,
                 to -> FORMAT.write(to, out -> {
@@ -60,16 +60,16 @@ final class TableExportFile {
                             out.writeBoolean(true);
                             out.writeUTF(row.table());
                             out.writeUTF(row.key());
-                            ByteFormat.bytes(out, row.value());
+                            VersionedEncoding.bytes(out, row.value());
                         }
                     }
                     out.writeBoolean(false);
                 }));
     }
 
-    private static List<Row> exported(Tables tables, String table, @Nullable RecordHead head) {
-        if (table.equals(RecordHead.TABLE)) {
-            return head == null ? List.of() : List.of(new Row(table, RecordHead.KEY, head.encode(), 0));
+    private static List<Row> exported(Tables tables, String table, @Nullable StoreRecordSequenceHead head) {
+        if (table.equals(StoreRecordSequenceHead.TABLE)) {
+            return head == null ? List.of() : List.of(new Row(table, StoreRecordSequenceHead.KEY, head.encode(), 0));
         }
         return table.equals(MembershipRows.TABLE) ? List.of() : tables.rows(table);
     }
@@ -116,7 +116,7 @@ final class TableExportFile {
         }
 
         private @Nullable Row read() throws IOException {
-            return in.readBoolean() ? new Row(in.readUTF(), in.readUTF(), ByteFormat.bytes(in), 0) : null;
+            return in.readBoolean() ? new Row(in.readUTF(), in.readUTF(), VersionedEncoding.bytes(in), 0) : null;
         }
 
         CompletionStage<Void> into(Tables tables) {
@@ -147,13 +147,15 @@ final class TableExportFile {
         }
 
         /**
-         * Returns whether {@code row} is the exported {@link RecordHead} (the position of the latest stored record) and
+         * Returns whether {@code row} is the exported {@link StoreRecordSequenceHead} (the position of the latest stored record) and
          * has already been imported. An import that is repeated after a crash skips such a row, so that the position
          * does not move backwards.
          */
         private static boolean isRestoredHead(Tables tables, Row row) {
-            RecordHead exported = row.table().equals(RecordHead.TABLE) ? RecordHead.of(row) : null;
-            RecordHead current = exported == null ? null : RecordHead.of(tables.get(row.table(), row.key()));
+            StoreRecordSequenceHead exported =
+                    row.table().equals(StoreRecordSequenceHead.TABLE) ? StoreRecordSequenceHead.of(row) : null;
+            StoreRecordSequenceHead current =
+                    exported == null ? null : StoreRecordSequenceHead.of(tables.get(row.table(), row.key()));
             return exported != null && current != null && current.history() == exported.history();
         }
     }

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Subscription;
@@ -64,7 +64,7 @@ public final class TrustBundleStore implements AutoCloseable {
                     .build();
             return tables.commit(change).thenAccept(outcome -> {});
         } catch (IOException refusal) {
-            return StepRunner.refuse(Failures.describe(refusal));
+            return StepRunner.refuse(FailureCauses.describe(refusal));
         }
     }
 

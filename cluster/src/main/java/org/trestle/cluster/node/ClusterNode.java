@@ -19,13 +19,13 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterListener;
 import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.CommittedRecordSink;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.Membership;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeBus;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.NodeRpc;
-import org.trestle.cluster.api.RecordSink;
 import org.trestle.cluster.api.StandbyAssignment;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.Subscription;
@@ -52,14 +52,15 @@ public final class ClusterNode implements Cluster, Membership {
     /** The interval at which a node that is not serving checks whether it is still a member. */
     private static final Duration MEMBERSHIP_CHECK_INTERVAL = Duration.ofSeconds(2);
 
-    private final NodeComponents components;
+    private final ClusterNodeDependencies components;
     private final Tables declaredTables;
-    private final NodeHost host;
+    private final LocalNodeOperations host;
     private final MembershipCommands commands;
     private final ExecutorService files;
     private volatile boolean closed;
 
-    private ClusterNode(NodeComponents components, NodeHost host, ExecutorService files, CrashPoint crashes) {
+    private ClusterNode(
+            ClusterNodeDependencies components, LocalNodeOperations host, ExecutorService files, CrashPoint crashes) {
         this.components = components;
         this.declaredTables = components.tables().declaredOnly();
         this.host = host;
@@ -84,7 +85,7 @@ public final class ClusterNode implements Cluster, Membership {
             Timers timers,
             LogEngine engine,
             MeterRegistry metrics,
-            RecordSink records) {
+            CommittedRecordSink records) {
         return open(
                 settings,
                 loop,
@@ -104,13 +105,14 @@ public final class ClusterNode implements Cluster, Membership {
             MeterRegistry metrics,
             TransportFactory links,
             CrashPoint crashes,
-            RecordSink records) {
+            CommittedRecordSink records) {
         ExecutorService files = Executors.newSingleThreadExecutor(task -> {
             Thread thread = new Thread(task, "cluster-files-" + settings.name());
             thread.setDaemon(true);
             return thread;
         });
-        NodeHost host = new NodeHost(settings, loop, timers, engine, metrics, links, files, crashes, records);
+        LocalNodeOperations host =
+                new LocalNodeOperations(settings, loop, timers, engine, metrics, links, files, crashes, records);
         ClusterNode node = new ClusterNode(host.components(), host, files, crashes);
         CompletionStage<ClusterNode> opened = CompletableFuture.supplyAsync(() -> node.prepare(), files)
                 .thenCompose(host::start)

@@ -14,9 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Subscription;
-import org.trestle.cluster.bus.HeldFrameStore;
 import org.trestle.cluster.bus.TransportBus;
-import org.trestle.cluster.liveness.Lease;
+import org.trestle.cluster.bus.UnacknowledgedFrameStore;
+import org.trestle.cluster.liveness.LeaseTiming;
 import org.trestle.cluster.liveness.Liveness;
 import org.trestle.cluster.log.DiskFullNotice;
 import org.trestle.cluster.log.LogEngine;
@@ -33,7 +33,7 @@ import org.trestle.cluster.pki.CertificateFingerprint;
 import org.trestle.cluster.pki.NodeIdentity;
 import org.trestle.cluster.state.MemberRecord;
 import org.trestle.cluster.state.NodeListener;
-import org.trestle.cluster.state.StateMemory;
+import org.trestle.cluster.state.StateHeapEstimator;
 import org.trestle.cluster.transport.PeerTransport;
 import org.trestle.cluster.transport.TlsCredential;
 
@@ -47,7 +47,7 @@ final class LocalMember {
     /** Limits how long an unresponsive peer can delay this node's shutdown. */
     private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(1);
 
-    private final NodeComponents components;
+    private final ClusterNodeDependencies components;
     private final NodeIdentity identity;
     private final TransportFactory.Link link;
     private final ReplicatedLog log;
@@ -56,10 +56,10 @@ final class LocalMember {
     private final LogMemberView members;
     private final Liveness liveness;
     private final TransportBus bus;
-    private final HeldFrameStore held;
+    private final UnacknowledgedFrameStore held;
     private final LeaderTracker leaders;
     private final NodeAnnouncer announcer;
-    private final StateAlarm alarm;
+    private final StateNearlyFullLogger alarm;
     private final List<Subscription> subscriptions = new ArrayList<>();
     private final AtomicBoolean refreshing = new AtomicBoolean();
     private volatile List<LogStatus.Member> configuration = List.of();
@@ -67,7 +67,7 @@ final class LocalMember {
     private List<AdmissionProtocol.Member> known = List.of();
 
     private LocalMember(
-            NodeComponents components,
+            ClusterNodeDependencies components,
             NodeIdentity identity,
             TransportFactory.Link link,
             ReplicatedLog log,
@@ -81,11 +81,12 @@ final class LocalMember {
         this.joining = joining;
         ClusterSettings settings = components.settings();
         PeerTransport transport = link.transport();
-        alarm = new StateAlarm(components.state()::use);
+        alarm = new StateNearlyFullLogger(components.state()::use);
         members = new LogMemberView(identity.node(), log, components.state());
         MemberRecord record = new MemberRecord(identity.node(), settings.name(), settings.cluster(), settings.client());
-        Lease lease = settings.lease().equals(Lease.LAN.lease()) ? Lease.LAN : Lease.of(settings.lease());
-        long stateLimit = StateMemory.stateLimit(Runtime.getRuntime().maxMemory());
+        LeaseTiming lease =
+                settings.lease().equals(LeaseTiming.LAN.lease()) ? LeaseTiming.LAN : LeaseTiming.of(settings.lease());
+        long stateLimit = StateHeapEstimator.stateLimit(Runtime.getRuntime().maxMemory());
         announcer = new NodeAnnouncer(
                 components.nodes(),
                 components.tables(),
@@ -111,7 +112,7 @@ final class LocalMember {
                 components.state()::appliedIndex,
                 components.timers(),
                 components.metrics());
-        held = new HeldFrameStore(components.directories().current);
+        held = new UnacknowledgedFrameStore(components.directories().current);
         bus.resume(held, components.files());
         components.bus().follow(bus);
         components.rpc().follow(transport);
@@ -147,7 +148,7 @@ final class LocalMember {
 
     /** Opens the identity and the log in the node's current cluster directory. */
     static CompletionStage<LocalMember> open(
-            NodeComponents components, MembershipRequestHandler requests, LogEngine.Start startMode) {
+            ClusterNodeDependencies components, MembershipRequestHandler requests, LogEngine.Start startMode) {
         MembershipDirectories directories = components.directories();
         NodeIdentity identity;
         AddressBook addressBook;
@@ -173,7 +174,8 @@ final class LocalMember {
                             MembershipRequestHandler.FORWARDED_ADMISSION, (from, body) -> requests.relayed(body));
                     transport.handle(MembershipRequestHandler.REMOVE, (from, body) -> requests.remove(from));
                     transport.handle(MembershipRequestHandler.MOVED, requests::moved);
-                    transport.addresses(addressBook.addresses(addressBook.contacts(NoLog.INSTANCE.status())));
+                    transport.addresses(
+                            addressBook.addresses(addressBook.contacts(UnavailableReplicatedLog.INSTANCE.status())));
                     return components
                             .engine()
                             .open(

@@ -20,11 +20,11 @@ import org.trestle.cluster.membership.MembershipDirectories;
  * still alive are unaffected.
  */
 final class LogSalvager {
-    private final NodeComponents components;
+    private final ClusterNodeDependencies components;
     private final NodeId self;
     private volatile @Nullable ReplicatedLog log;
 
-    LogSalvager(NodeComponents components, NodeId self) {
+    LogSalvager(ClusterNodeDependencies components, NodeId self) {
         this.components = components;
         this.self = self;
     }

@@ -13,10 +13,10 @@ import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.membership.NonMemberClient;
 import org.trestle.cluster.pki.TrustBundle;
 import org.trestle.cluster.time.Timers;
-import org.trestle.cluster.transport.ControlThreads;
+import org.trestle.cluster.transport.ControlPlaneEventLoops;
 import org.trestle.cluster.transport.JoinClient;
 import org.trestle.cluster.transport.JoinPolicy;
-import org.trestle.cluster.transport.JoinTrust;
+import org.trestle.cluster.transport.JoinTlsAuthentication;
 import org.trestle.cluster.transport.NettyTransport;
 import org.trestle.cluster.transport.PeerTransport;
 import org.trestle.cluster.transport.TlsCredential;
@@ -28,7 +28,7 @@ final class NettyTransportFactory implements TransportFactory {
     private static final Duration JOIN_REQUEST_TIMEOUT = Duration.ofSeconds(20);
 
     private final EventLoopGroup loops;
-    private final ControlThreads threads;
+    private final ControlPlaneEventLoops threads;
     private final Timers timers;
     private final MeterRegistry metrics;
     private final TransportLimits limits = TransportLimits.defaults();
@@ -36,7 +36,7 @@ final class NettyTransportFactory implements TransportFactory {
 
     NettyTransportFactory(EventLoopGroup loops, Timers timers, MeterRegistry metrics) {
         this.loops = loops;
-        this.threads = new ControlThreads(loops);
+        this.threads = new ControlPlaneEventLoops(loops);
         this.timers = timers.on(threads.control());
         this.metrics = metrics;
         this.client = new JoinClient(loops, timers, limits);
@@ -78,13 +78,17 @@ final class NettyTransportFactory implements TransportFactory {
             public CompletionStage<byte[]> call(
                     NodeAddress member, String caFingerprint, String subject, UnaryOperator<byte[]> request) {
                 return client.request(
-                        member, new JoinTrust.Invited(caFingerprint), subject, request, JOIN_REQUEST_TIMEOUT);
+                        member,
+                        new JoinTlsAuthentication.Invited(caFingerprint),
+                        subject,
+                        request,
+                        JOIN_REQUEST_TIMEOUT);
             }
 
             @Override
             public CompletionStage<byte[]> callWithTrustBundle(
                     NodeAddress member, TlsCredential own, TrustBundle bundle, String subject, byte[] request) {
-                JoinTrust trust = new JoinTrust.Trusted(own, bundle::contains);
+                JoinTlsAuthentication trust = new JoinTlsAuthentication.Trusted(own, bundle::contains);
                 return client.request(member, trust, subject, binding -> request, JOIN_REQUEST_TIMEOUT);
             }
         };

@@ -13,8 +13,8 @@ import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.liveness.LivenessCommands;
+import org.trestle.cluster.state.MemberCommandSubmitter;
 import org.trestle.cluster.state.MemberRecord;
-import org.trestle.cluster.state.NodeCommands;
 
 /**
  * Commits the log entry that declares this node up, with its currently configured name and addresses. Also records how
@@ -23,7 +23,7 @@ import org.trestle.cluster.state.NodeCommands;
 final class NodeAnnouncer implements LivenessCommands {
     private static final Logger LOG = LoggerFactory.getLogger(NodeAnnouncer.class);
 
-    private final NodeCommands nodes;
+    private final MemberCommandSubmitter nodes;
     private final Tables tables;
     private final Supplier<@Nullable Change> memory;
     private final MemberRecord self;
@@ -42,7 +42,7 @@ final class NodeAnnouncer implements LivenessCommands {
      *     counts as up; supplies null if the limit is already recorded
      */
     NodeAnnouncer(
-            NodeCommands nodes,
+            MemberCommandSubmitter nodes,
             Tables tables,
             Supplier<@Nullable Change> memory,
             IntSupplier level,
@@ -79,7 +79,7 @@ final class NodeAnnouncer implements LivenessCommands {
         });
     }
 
-    private CompletionStage<NodeCommands.Result> beginEpoch() {
+    private CompletionStage<MemberCommandSubmitter.Result> beginEpoch() {
         return hasAnnounced && level.getAsInt() >= Cluster.RESOURCE_LIMITS ? nodes.recovered(self) : nodes.up(self);
     }
 

@@ -31,7 +31,7 @@ import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.transport.ClockSkewDetector;
-import org.trestle.cluster.transport.NodeName;
+import org.trestle.cluster.transport.NodeIdSubjectAltName;
 
 /**
  * The profile of the cluster's certificates (RFC 5280): P-256 keys, the node ID as a URI, and both TLS server and
@@ -100,7 +100,7 @@ final class CertificateProfile {
             builder.addExtension(Extension.extendedKeyUsage, false, new ExtendedKeyUsage(new KeyPurposeId[] {
                 KeyPurposeId.id_kp_serverAuth, KeyPurposeId.id_kp_clientAuth
             }));
-            GeneralName uri = new GeneralName(URI_NAME, NodeName.uri(node));
+            GeneralName uri = new GeneralName(URI_NAME, NodeIdSubjectAltName.uri(node));
             builder.addExtension(Extension.subjectAlternativeName, false, new GeneralNames(uri));
             builder.addExtension(
                     Extension.subjectKeyIdentifier, false, extensions().createSubjectKeyIdentifier(key));

@@ -11,7 +11,7 @@ import java.util.List;
 import org.bouncycastle.util.io.pem.PemObject;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.disk.DurableFiles;
-import org.trestle.cluster.transport.NodeName;
+import org.trestle.cluster.transport.NodeIdSubjectAltName;
 import org.trestle.cluster.transport.TransportIdentity;
 
 /**
@@ -132,7 +132,7 @@ public final class NodeIdentity implements TransportIdentity {
             return keyName + " is not the key of " + certificateName;
         }
         try {
-            NodeId named = NodeName.of(certificate);
+            NodeId named = NodeIdSubjectAltName.of(certificate);
             if (!node.equals(named)) {
                 return certificateName + " is the certificate of node " + named + ", but " + idName + " says " + node;
             }

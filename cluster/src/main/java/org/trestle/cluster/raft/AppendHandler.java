@@ -17,9 +17,9 @@ import org.trestle.cluster.time.Timers;
 final class AppendHandler {
     private final RaftContext raft;
     private final RaftSafetyGuards guards;
-    private final QuorumClock clock;
+    private final QuorumContactTracker clock;
     private final Runnable leaderHeard;
-    private final SyncMark synced;
+    private final FlushedIndexFile synced;
     private final LogReaders readers;
     private final Timers timers;
     private long matchedTerm;
@@ -31,9 +31,9 @@ final class AppendHandler {
     record Dependencies(
             RaftContext raft,
             RaftSafetyGuards guards,
-            QuorumClock clock,
+            QuorumContactTracker clock,
             Runnable leaderHeard,
-            SyncMark synced,
+            FlushedIndexFile synced,
             LogReaders readers) {}
 
     AppendHandler(Dependencies dependencies, Timers timers) {
@@ -97,7 +97,7 @@ final class AppendHandler {
     }
 
     /**
-     * Records in the {@link SyncMark} that the log is on disk up to the commit index. This is safe because committed
+     * Records in the {@link FlushedIndexFile} that the log is on disk up to the commit index. This is safe because committed
      * entries have always been flushed.
      */
     void markCommitted() {

@@ -49,12 +49,12 @@ final class AtomixLog implements ReplicatedLog {
     private final Set<Consumer<LogStatus>> listeners = new CopyOnWriteArraySet<>();
     private final AppliedIndex applied = new AppliedIndex();
     private final ElectionBackoff backoff;
-    private final QuorumClock clock;
-    private final ReplicatedMachine replica;
-    private final RaftLink link;
+    private final QuorumContactTracker clock;
+    private final DeduplicatingStateMachine replica;
+    private final RaftMessageSender link;
     private final RaftContext raft;
     private final LogReaders readers;
-    private final RoleMaintenance maintenance;
+    private final RaftRolePeriodicTasks maintenance;
     private final AppendHandler appends;
     private final LeadershipAvoidance avoidance;
     private final LeadershipTransfer leadershipTransfer;
@@ -62,9 +62,9 @@ final class AtomixLog implements ReplicatedLog {
     private final RaftHandler handler;
     private final DiskSpaceGuard space;
     private final CommitNotifier commitNotifier;
-    private final LogView view;
+    private final LogStatusBuilder view;
     private final CommandBatcher batcher;
-    private final LeaderSession session;
+    private final RaftClientSession session;
     private final MembershipChange membership;
     private final Subscription refusals;
     private volatile boolean closed;
@@ -89,11 +89,11 @@ final class AtomixLog implements ReplicatedLog {
         Path path = settings.directory().path();
         PeerTransport control = settings.transport().control();
         backoff = new ElectionBackoff(settings.tuning());
-        clock = new QuorumClock();
-        replica = new ReplicatedMachine(settings.stateMachine(), applied, options.halt(), this::changed);
+        clock = new QuorumContactTracker();
+        replica = new DeduplicatingStateMachine(settings.stateMachine(), applied, options.halt(), this::changed);
         Predicate<MemberId> abandoned = member -> settings.transport().hasExited(MemberIds.node(member));
         LeaderLossDetector loss = new LeaderLossDetector(timers, clock, this::elect, abandoned, settings.tuning());
-        link = new RaftLink(control, timers, backoff, clock, loss);
+        link = new RaftMessageSender(control, timers, backoff, clock, loss);
         LongSupplier usable = options.usableSpace();
         space = new DiskSpaceGuard(
                 path,
@@ -110,7 +110,7 @@ final class AtomixLog implements ReplicatedLog {
         commitNotifier = new CommitNotifier(raft, control, timers);
         LightweightHeartbeats lightweightHeartbeats = new LightweightHeartbeats(
                 raft, control, timers, link, clock, settings.tuning(), settings.stateMachine()::isIdle);
-        maintenance = RoleMaintenance.of(
+        maintenance = RaftRolePeriodicTasks.of(
                 raft, clock, timers, lightweightHeartbeats, settings.tuning().heartbeatInterval());
         RaftSafetyGuards guards = new RaftSafetyGuards(raft);
         readers = new LogReaders(raft);
@@ -138,7 +138,7 @@ final class AtomixLog implements ReplicatedLog {
                         space,
                         options.halt(),
                         timers));
-        view = new LogView(raft, handler, clock, replica, link, leadershipTransfer, timers);
+        view = new LogStatusBuilder(raft, handler, clock, replica, link, leadershipTransfer, timers);
         link.attach(raft, handler::serve);
         loss.attach(raft);
         // A timeout completes the futures of clients' commands. Their callbacks must run on a client event loop, not on
@@ -151,12 +151,12 @@ final class AtomixLog implements ReplicatedLog {
                 raft.getThreadContext(),
                 raft.getServiceManager().executor(),
                 applied);
-        session = new LeaderSession(raft, link, appends, type, options.session(), timers, this::begin);
+        session = new RaftClientSession(raft, link, appends, type, options.session(), timers, this::begin);
         membership = new MembershipChange(raft, link, timers);
         refusals = settings.transport().onRefused(loss::onRefused);
         raft.addRoleChangeListener(this::roleChanged);
         raft.addLeaderElectionListener(this::leaderFound);
-        settings.transport().handle(RaftLink.SUBJECT, this::receive);
+        settings.transport().handle(RaftMessageSender.SUBJECT, this::receive);
         commitNotifier.receive(this::advance);
         lightweightHeartbeats.receive((term, commit, age, rest) -> {
             clock.heardLeader(timers.nanos(), age);
@@ -389,7 +389,7 @@ final class AtomixLog implements ReplicatedLog {
 
     @Override
     public CompletionStage<byte[]> submit(byte[] command) {
-        return batcher.submit(Batch.Kind.COMMANDS, command);
+        return batcher.submit(CommandBatch.Kind.COMMANDS, command);
     }
 
     @Override
@@ -404,7 +404,7 @@ final class AtomixLog implements ReplicatedLog {
 
     @Override
     public CompletionStage<Long> barrier() {
-        return batcher.submit(Batch.Kind.BARRIER, new byte[0]).thenApply(CommandBatcher::position);
+        return batcher.submit(CommandBatch.Kind.BARRIER, new byte[0]).thenApply(CommandBatcher::position);
     }
 
     @Override
@@ -432,7 +432,7 @@ final class AtomixLog implements ReplicatedLog {
         byte[] id = java.nio.ByteBuffer.allocate(8)
                 .putLong(MemberIds.number(member))
                 .array();
-        return batcher.submit(Batch.Kind.RETIRE, id).thenCompose(retired -> membership.remove(member));
+        return batcher.submit(CommandBatch.Kind.RETIRE, id).thenCompose(retired -> membership.remove(member));
     }
 
     Path directory() {

@@ -13,14 +13,14 @@ import org.jspecify.annotations.Nullable;
  * reads no clock.
  */
 final class BatchDeduplicator {
-    private static final byte[] NONE = Batch.encodeResults(java.util.List.of());
+    private static final byte[] NONE = CommandBatch.encodeResults(java.util.List.of());
 
     private record Seen(long session, long last, byte[] results) {}
 
     private final Map<Long, Seen> nodes = new TreeMap<>();
 
     /** Returns the stored results if the batch is a duplicate, or null if it is new. */
-    byte @Nullable [] duplicateResults(Batch batch) {
+    byte @Nullable [] duplicateResults(CommandBatch batch) {
         Seen seen = nodes.get(batch.node());
         if (seen == null || batch.session() > seen.session) {
             return null;
@@ -31,7 +31,7 @@ final class BatchDeduplicator {
         return batch.last() == seen.last ? seen.results : null;
     }
 
-    void applied(Batch batch, byte[] results) {
+    void applied(CommandBatch batch, byte[] results) {
         nodes.put(batch.node(), new Seen(batch.session(), batch.last(), results));
     }
 

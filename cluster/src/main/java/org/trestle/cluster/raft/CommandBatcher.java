@@ -30,12 +30,12 @@ final class CommandBatcher {
     private static final Duration SWEEP = Duration.ofMillis(100);
 
     private static final class PendingCommand {
-        final Batch.Kind kind;
+        final CommandBatch.Kind kind;
         final byte[] command;
         final long deadline;
         final CompletableFuture<byte[]> result = new CompletableFuture<>();
 
-        PendingCommand(Batch.Kind kind, byte[] command, long deadline) {
+        PendingCommand(CommandBatch.Kind kind, byte[] command, long deadline) {
             this.kind = kind;
             this.command = command;
             this.deadline = deadline;
@@ -59,7 +59,7 @@ final class CommandBatcher {
     private final Executor raftThread;
     private final Executor applyingThread;
     private final AppliedIndex applied;
-    private @Nullable LeaderSession session;
+    private @Nullable RaftClientSession session;
     private long firstSession;
     private long next = 1;
     private boolean inFlight;
@@ -82,7 +82,7 @@ final class CommandBatcher {
     }
 
     /** Queues one command. Thread-safe. */
-    CompletableFuture<byte[]> submit(Batch.Kind kind, byte[] command) {
+    CompletableFuture<byte[]> submit(CommandBatch.Kind kind, byte[] command) {
         return submit(kind, command, false);
     }
 
@@ -91,10 +91,10 @@ final class CommandBatcher {
      * Thread-safe.
      */
     CompletableFuture<byte[]> submitUrgent(byte[] command) {
-        return submit(Batch.Kind.COMMANDS, command, true);
+        return submit(CommandBatch.Kind.COMMANDS, command, true);
     }
 
-    private CompletableFuture<byte[]> submit(Batch.Kind kind, byte[] command, boolean isUrgent) {
+    private CompletableFuture<byte[]> submit(CommandBatch.Kind kind, byte[] command, boolean isUrgent) {
         if (command.length > COMMAND_BYTES) {
             return CompletableFuture.failedFuture(new IllegalArgumentException(
                     "a command of " + command.length + " bytes; at most " + COMMAND_BYTES + " fit"));
@@ -154,7 +154,7 @@ final class CommandBatcher {
      * Starts sending batches. Called on the Raft thread when this node has opened its first Raft client session.
      * {@code first} is the cluster-wide unique number of that session.
      */
-    void begin(LeaderSession opened, long first) {
+    void begin(RaftClientSession opened, long first) {
         session = opened;
         firstSession = first;
         sendNextBatch();
@@ -185,7 +185,7 @@ final class CommandBatcher {
     }
 
     private void sendNextBatch() {
-        LeaderSession ready = session;
+        RaftClientSession ready = session;
         if (inFlight || ready == null || closed) {
             return;
         }
@@ -195,7 +195,7 @@ final class CommandBatcher {
         }
         inFlight = true;
         List<byte[]> commands = batch.stream().map(waiting -> waiting.command).toList();
-        Batch entry = new Batch(node, firstSession, next, batch.get(0).kind, commands);
+        CommandBatch entry = new CommandBatch(node, firstSession, next, batch.get(0).kind, commands);
         next = entry.last() + 1;
         ready.submit(entry.encode(), (index, results) -> {
             inFlight = false;
@@ -231,7 +231,7 @@ final class CommandBatcher {
                 sent.poll();
             }
         }
-        List<byte[]> results = Batch.decodeResults(encoded);
+        List<byte[]> results = CommandBatch.decodeResults(encoded);
         for (int i = 0; i < batch.size(); i++) {
             PendingCommand waiting = batch.get(i);
             pending.addAndGet(-waiting.cost());

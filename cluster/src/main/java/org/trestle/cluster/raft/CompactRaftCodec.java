@@ -106,13 +106,13 @@ final class CompactRaftCodec {
     }
 
     private static PrimitiveOperation batch(ByteBuffer in) {
-        return new PrimitiveOperation(LeaderSession.APPLY_BATCH, bytes(in));
+        return new PrimitiveOperation(RaftClientSession.APPLY_BATCH, bytes(in));
     }
 
     private static boolean isBatch(PrimitiveOperation operation) {
         return operation.value() != null
-                && operation.id().id().equals(LeaderSession.APPLY_BATCH.id())
-                && operation.id().type() == LeaderSession.APPLY_BATCH.type();
+                && operation.id().id().equals(RaftClientSession.APPLY_BATCH.id())
+                && operation.id().type() == RaftClientSession.APPLY_BATCH.type();
     }
 
     private static boolean isSuccess(RaftResponse response) {

@@ -19,7 +19,7 @@ import org.trestle.cluster.time.Timers;
  */
 final class ElectionTimer {
     private final RaftContext raft;
-    private final QuorumClock clock;
+    private final QuorumContactTracker clock;
     private final Timers timers;
     private final Field timer;
     private final Field random;
@@ -27,7 +27,7 @@ final class ElectionTimer {
     private final Method sendPolls;
     private volatile @Nullable Scheduled own;
 
-    ElectionTimer(RaftContext raft, QuorumClock clock, Timers timers) throws ReflectiveOperationException {
+    ElectionTimer(RaftContext raft, QuorumContactTracker clock, Timers timers) throws ReflectiveOperationException {
         this.raft = raft;
         this.clock = clock;
         this.timers = timers;

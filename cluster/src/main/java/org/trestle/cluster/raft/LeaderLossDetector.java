@@ -15,7 +15,7 @@ import org.trestle.cluster.time.Timers;
 
 /**
  * Makes a follower start an election before the election timeout if the leader refuses connections or its messages
- * {@linkplain QuorumClock#leaderLags arrive too late}. The followers start their elections one after another, so that
+ * {@linkplain QuorumContactTracker#leaderLags arrive too late}. The followers start their elections one after another, so that
  * they do not split the vote. Thread-safe.
  */
 final class LeaderLossDetector {
@@ -27,7 +27,7 @@ final class LeaderLossDetector {
     private static final int CHECKS = 3;
 
     private final Timers timers;
-    private final QuorumClock clock;
+    private final QuorumContactTracker clock;
     private final Runnable election;
     private final Predicate<MemberId> abandoned;
     /** A leader that refuses connections and is silent for this long is considered gone. */
@@ -42,7 +42,11 @@ final class LeaderLossDetector {
      * @param abandoned tests whether all connections to a member were closed in a way that indicates process exit
      */
     LeaderLossDetector(
-            Timers timers, QuorumClock clock, Runnable election, Predicate<MemberId> abandoned, LogTuning tuning) {
+            Timers timers,
+            QuorumContactTracker clock,
+            Runnable election,
+            Predicate<MemberId> abandoned,
+            LogTuning tuning) {
         this.silence = tuning.heartbeatOverdue();
         this.timers = timers;
         this.clock = clock;

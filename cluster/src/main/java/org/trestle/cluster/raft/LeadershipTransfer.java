@@ -35,14 +35,18 @@ final class LeadershipTransfer {
     private static final Duration TIMEOUT = Duration.ofSeconds(2);
 
     private final RaftContext raft;
-    private final RaftLink link;
-    private final QuorumClock clock;
+    private final RaftMessageSender link;
+    private final QuorumContactTracker clock;
     private final Timers timers;
     private volatile long transferredTerm;
     private final LeadershipAvoidance avoidance;
 
     LeadershipTransfer(
-            RaftContext raft, RaftLink link, QuorumClock clock, Timers timers, LeadershipAvoidance avoidance) {
+            RaftContext raft,
+            RaftMessageSender link,
+            QuorumContactTracker clock,
+            Timers timers,
+            LeadershipAvoidance avoidance) {
         this.raft = raft;
         this.link = link;
         this.clock = clock;

@@ -45,8 +45,8 @@ final class LightweightHeartbeats {
     private final RaftContext raft;
     private final PeerTransport transport;
     private final Timers timers;
-    private final RaftLink link;
-    private final QuorumClock clock;
+    private final RaftMessageSender link;
+    private final QuorumContactTracker clock;
     private final long intervalNanos;
     /** For each member, the send time of the latest lightweight heartbeat that it has answered. */
     private final Map<NodeId, Long> answers = new ConcurrentHashMap<>();
@@ -84,8 +84,8 @@ final class LightweightHeartbeats {
             RaftContext raft,
             PeerTransport transport,
             Timers timers,
-            RaftLink link,
-            QuorumClock clock,
+            RaftMessageSender link,
+            QuorumContactTracker clock,
             LogTuning tuning,
             BooleanSupplier idle) {
         this.raft = raft;

@@ -22,17 +22,17 @@ final class LogDirectory {
     private final Path path;
     private final FileChannel lockFile;
 
-    private final SyncMark synced;
+    private final FlushedIndexFile synced;
     private final LogVerifier.Found found;
 
     private LogDirectory(Path path, FileChannel lockFile, LogVerifier.Found found) throws IOException {
         this.path = path;
         this.lockFile = lockFile;
         this.found = found;
-        this.synced = new SyncMark(path);
+        this.synced = new FlushedIndexFile(path);
     }
 
-    SyncMark synced() {
+    FlushedIndexFile synced() {
         return synced;
     }
 

@@ -66,7 +66,7 @@ final class LogVerifier {
         long snapshot = snapshot();
         List<SegmentScan> segments = segments();
         if (segments.isEmpty()) {
-            if (snapshot > 0 || SyncMark.read(directory) > 0 || term() > 0) {
+            if (snapshot > 0 || FlushedIndexFile.read(directory) > 0 || term() > 0) {
                 throw new LogException(
                         "the files " + LogDirectory.PREFIX + "-*.log are missing in " + directory + "." + ADVICE);
             }
@@ -96,7 +96,7 @@ final class LogVerifier {
         List<SegmentScan> segments = new ArrayList<>();
         for (Path file : files) {
             boolean newest = file.equals(files.get(files.size() - 1));
-            boolean needed = files.size() == 1 && SyncMark.read(directory) > 0;
+            boolean needed = files.size() == 1 && FlushedIndexFile.read(directory) > 0;
             if (newest && !needed && SegmentScan.isNeverWritten(file)) {
                 LOG.warn("{} was never written to (it was made just before a crash); it is deleted", file);
                 Files.delete(file);
@@ -142,7 +142,7 @@ final class LogVerifier {
     }
 
     private void newest(SegmentScan segment) throws LogException, IOException {
-        long synced = SyncMark.read(directory);
+        long synced = FlushedIndexFile.read(directory);
         if (segment.resumesAt > 0 || (!segment.clean && segment.last < synced)) {
             throw damaged(segment);
         }

@@ -42,10 +42,10 @@ final class MembershipChange {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
     private final RaftContext raft;
-    private final RaftLink link;
+    private final RaftMessageSender link;
     private final Timers timers;
 
-    MembershipChange(RaftContext raft, RaftLink link, Timers timers) {
+    MembershipChange(RaftContext raft, RaftMessageSender link, Timers timers) {
         this.raft = raft;
         this.link = link;
         this.timers = timers;

@@ -27,7 +27,7 @@ final class PreVotePolicy {
 
     private final RaftContext raft;
     private final RaftSafetyGuards guards;
-    private final QuorumClock clock;
+    private final QuorumContactTracker clock;
     private final Timers timers;
     /**
      * A leader that refuses connections counts as silent after this time, when its next heartbeat is overdue, instead
@@ -46,7 +46,7 @@ final class PreVotePolicy {
     PreVotePolicy(
             RaftContext raft,
             RaftSafetyGuards guards,
-            QuorumClock clock,
+            QuorumContactTracker clock,
             Timers timers,
             Predicate<MemberId> abandoned,
             LogTuning tuning) {

@@ -55,8 +55,8 @@ final class RaftHandler {
             PreVotePolicy preVotes,
             LeadershipTransfer leadershipTransfer,
             HeartbeatScheduler heartbeats,
-            QuorumClock clock,
-            ReplicatedMachine replica,
+            QuorumContactTracker clock,
+            DeduplicatingStateMachine replica,
             DiskSpaceGuard space,
             ProcessHalter halt,
             Timers timers) {}
@@ -98,7 +98,8 @@ final class RaftHandler {
             CompletableFuture<?> admitted = admit(from, message);
             if (message.message() instanceof CommandRequest) {
                 dependencies.commitNotifier.appended(from);
-                // When the future completes, the command is committed. Record on disk (in the SyncMark) that the log is
+                // When the future completes, the command is committed. Record on disk (in the FlushedIndexFile) that
+                // the log is
                 // durable up to this entry before responding.
                 admitted.whenCompleteAsync(
                         (response, error) -> {
@@ -139,7 +140,7 @@ final class RaftHandler {
         if (member == null
                 && dependencies.replica.retired(MemberIds.node(from))
                 && !(message instanceof LeaveRequest)) {
-            return CompletableFuture.completedFuture(RaftLink.RETIRED);
+            return CompletableFuture.completedFuture(RaftMessageSender.RETIRED);
         }
         if (member != null && member.getFailureCount() > 0) {
             // The member is reachable again. Without this reset, the leader would wait for up to a minute before it
@@ -198,7 +199,7 @@ final class RaftHandler {
     private CompletableFuture<?> member(Object message) {
         if (message instanceof JoinRequest request) {
             return dependencies.replica.retired(MemberIds.node(request.member().memberId()))
-                    ? CompletableFuture.completedFuture(RaftLink.RETIRED)
+                    ? CompletableFuture.completedFuture(RaftMessageSender.RETIRED)
                     : raft.getRaftRole().onJoin(request);
         } else if (message instanceof ReconfigureRequest request) {
             return raft.getRaftRole().onReconfigure(request);

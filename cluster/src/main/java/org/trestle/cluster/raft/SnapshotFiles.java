@@ -21,14 +21,14 @@ final class SnapshotFiles extends SnapshotStore {
 
     private final AtomicLong receivedBytes = new AtomicLong();
     private final RaftStorage storage;
-    private final ReplicatedMachine replica;
+    private final DeduplicatingStateMachine replica;
 
     /** A task that writes to disk. */
     interface WriteTask {
         void run() throws IOException;
     }
 
-    SnapshotFiles(RaftStorage storage, ReplicatedMachine replica) {
+    SnapshotFiles(RaftStorage storage, DeduplicatingStateMachine replica) {
         super(storage);
         this.storage = storage;
         this.replica = replica;

@@ -14,11 +14,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Adapts the state machine to Atomix's service interface. There is one per node, and it runs on the apply thread. */
 final class StateMachineService implements PrimitiveService {
-    private final ReplicatedMachine replica;
+    private final DeduplicatingStateMachine replica;
     private final Serializer serializer;
     private @Nullable ServiceContext context;
 
-    StateMachineService(ReplicatedMachine replica, Serializer serializer) {
+    StateMachineService(DeduplicatingStateMachine replica, Serializer serializer) {
         this.replica = replica;
         this.serializer = serializer;
     }

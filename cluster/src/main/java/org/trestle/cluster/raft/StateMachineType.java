@@ -29,13 +29,13 @@ final class StateMachineType implements PrimitiveType, PrimitiveTypeRegistry {
             .build();
     private static final Serializer SERIALIZER = Serializer.using(NAMESPACE);
 
-    private final ReplicatedMachine replica;
+    private final DeduplicatingStateMachine replica;
 
-    StateMachineType(ReplicatedMachine replica) {
+    StateMachineType(DeduplicatingStateMachine replica) {
         this.replica = replica;
     }
 
-    ReplicatedMachine machine() {
+    DeduplicatingStateMachine machine() {
         return replica;
     }
 

@@ -22,16 +22,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.CommittedRecordSink;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.RecordHead;
-import org.trestle.cluster.api.RecordSink;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StandbyAssignment.Standby;
 import org.trestle.cluster.api.StateFingerprint;
 import org.trestle.cluster.api.StateUsage;
+import org.trestle.cluster.api.StoreRecordSequenceHead;
 import org.trestle.cluster.api.Subscription;
-import org.trestle.cluster.api.TablesImage;
+import org.trestle.cluster.api.TablesSnapshot;
 import org.trestle.cluster.log.StateMachine;
 
 /**
@@ -45,10 +45,10 @@ public final class ClusterState implements StateMachine {
     private final Object applying = new Object();
     private final StateBudget budget = new StateBudget();
     private final CommitLatency commitLatency = new CommitLatency();
-    private final TableView tables = new TableView(budget);
-    private final SessionView sessions = new SessionView(budget);
-    private final NodeView nodes = new NodeView();
-    private final Listeners<Runnable> settled = new Listeners<>();
+    private final ReplicatedTableState tables = new ReplicatedTableState(budget);
+    private final SessionDirectoryState sessions = new SessionDirectoryState(budget);
+    private final MemberEpochState nodes = new MemberEpochState();
+    private final ChangeListenerList<Runnable> settled = new ChangeListenerList<>();
     private final RecordSequencer records = new RecordSequencer(tables);
     private final FeatureLevel.LowestCache lowestLevel = new FeatureLevel.LowestCache();
     private final long heap;
@@ -66,12 +66,13 @@ public final class ClusterState implements StateMachine {
     @Override
     public byte[] apply(long index, byte[] command) {
         synchronized (applying) {
-            Reply reply;
+            StateMachineResult reply;
             try {
                 reply = run(index, CommandCodec.decode(command));
             } catch (IOException malformed) {
                 log.warn("index={} command rejected: {}", index, malformed.getMessage());
-                reply = new Reply(Reply.Status.REJECTED, index, "malformed command: " + malformed.getMessage());
+                reply = new StateMachineResult(
+                        StateMachineResult.Status.REJECTED, index, "malformed command: " + malformed.getMessage());
             }
             appliedIndex = index;
             return reply.encode();
@@ -83,9 +84,9 @@ public final class ClusterState implements StateMachine {
         settled.notifyEach(Runnable::run);
     }
 
-    private Reply run(long index, Command command) {
+    private StateMachineResult run(long index, Command command) {
         if (command instanceof Command.Write write) {
-            Reply reply = tables.apply(index, write.change());
+            StateMachineResult reply = tables.apply(index, write.change());
             if (StateBudget.writesMemberRows(write.change())) {
                 limit();
             }
@@ -99,13 +100,13 @@ public final class ClusterState implements StateMachine {
                     && !nodes.current(inEpoch.node(), inEpoch.epoch())) {
                 return deposed(index);
             }
-            Reply reply = records.apply(index, write);
+            StateMachineResult reply = records.apply(index, write);
             if (StateBudget.writesMemberRows(write.change())) {
                 limit();
             }
             return reply;
         } else if (command instanceof Command.WriteStaged staged) {
-            Reply reply = StagedChange.apply(index, staged, tables);
+            StateMachineResult reply = StagedChange.apply(index, staged, tables);
             budget.level(level());
             records.level(level());
             return reply;
@@ -140,15 +141,15 @@ public final class ClusterState implements StateMachine {
         }
     }
 
-    private static Reply deposed(long index) {
-        return Reply.of(Reply.Status.DEPOSED, index);
+    private static StateMachineResult deposed(long index) {
+        return StateMachineResult.of(StateMachineResult.Status.DEPOSED, index);
     }
 
     /**
      * Applies the outcome of a command that declares a node up, lost or removed. {@code startsNewEpoch} is true if the
      * command starts the node's next epoch.
      */
-    private Reply node(NodeId node, NodeView.Outcome outcome, boolean startsNewEpoch) {
+    private StateMachineResult node(NodeId node, MemberEpochState.Outcome outcome, boolean startsNewEpoch) {
         return node(node, outcome, standbyOf(node), startsNewEpoch);
     }
 
@@ -156,7 +157,8 @@ public final class ClusterState implements StateMachine {
      * Applies the outcome of a command that declares a node up, lost or removed. If the command ends the node's epoch,
      * its sessions await resumption on node {@code holder}, or end if {@code holder} is null.
      */
-    private Reply node(NodeId node, NodeView.Outcome outcome, @Nullable NodeId holder, boolean startsNewEpoch) {
+    private StateMachineResult node(
+            NodeId node, MemberEpochState.Outcome outcome, @Nullable NodeId holder, boolean startsNewEpoch) {
         Runnable ended = outcome.ends()
                 ? sessions.end(node, holder, startsNewEpoch && level() >= Cluster.LEVEL_DURABLE_STANDBY)
                 : () -> {};
@@ -192,7 +194,7 @@ public final class ClusterState implements StateMachine {
      * Sets the receiver of the records (bulk data that is stored outside the replicated state) in committed changes.
      * Call before the log is opened.
      */
-    public void recordSink(RecordSink sink) {
+    public void recordSink(CommittedRecordSink sink) {
         records.sink(sink);
     }
 
@@ -200,15 +202,16 @@ public final class ClusterState implements StateMachine {
      * Returns the position from which this node continues to number stored records (bulk data outside the replicated
      * state) if it leaves its cluster. Returns null if no record has been committed yet. May block.
      */
-    public @Nullable RecordHead forkRecords(long history) throws IOException {
-        RecordHead current;
+    public @Nullable StoreRecordSequenceHead forkRecords(long history) throws IOException {
+        StoreRecordSequenceHead current;
         synchronized (applying) {
-            current = RecordHead.of(tables.table(RecordHead.TABLE).get(RecordHead.KEY));
+            current = StoreRecordSequenceHead.of(
+                    tables.table(StoreRecordSequenceHead.TABLE).get(StoreRecordSequenceHead.KEY));
         }
         if (current == null) {
             return null;
         }
-        RecordHead next = current.fork(history);
+        StoreRecordSequenceHead next = current.fork(history);
         records.sink().forking(current, next);
         return next;
     }
@@ -275,8 +278,8 @@ public final class ClusterState implements StateMachine {
     public Image image() {
         synchronized (applying) {
             Map<String, SortedRows> content = tables.tables();
-            Supplier<SessionView.Content> directory = sessions.image();
-            List<NodeView.NodeRecord> records = nodes.content();
+            Supplier<SessionDirectoryState.Content> directory = sessions.image();
+            List<MemberEpochState.NodeRecord> records = nodes.content();
             return out -> new Snapshot(content, directory.get(), records).write(out);
         }
     }
@@ -348,13 +351,13 @@ public final class ClusterState implements StateMachine {
     }
 
     /** Returns a snapshot of all tables at one log index. Thread-safe. */
-    public TablesImage tablesImage() {
+    public TablesSnapshot tablesImage() {
         synchronized (applying) {
             return new Rows(appliedIndex, tables.tables());
         }
     }
 
-    private record Rows(long index, Map<String, SortedRows> tables) implements TablesImage {
+    private record Rows(long index, Map<String, SortedRows> tables) implements TablesSnapshot {
         @Override
         public Set<String> names() {
             return new TreeSet<>(tables.keySet());
@@ -412,7 +415,7 @@ public final class ClusterState implements StateMachine {
         return commitLatency;
     }
 
-    TableView tables() {
+    ReplicatedTableState tables() {
         return tables;
     }
 
@@ -422,7 +425,7 @@ public final class ClusterState implements StateMachine {
         return sessions.isEmpty();
     }
 
-    SessionView sessions() {
+    SessionDirectoryState sessions() {
         return sessions;
     }
 

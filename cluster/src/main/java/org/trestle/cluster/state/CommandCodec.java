@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.RecordHead;
+import org.trestle.cluster.api.StoreRecordSequenceHead;
 import org.trestle.cluster.state.StateEncoding.MalformedException;
 
 /** Encodes a command as version, kind and fields. */
@@ -160,7 +160,7 @@ final class CommandCodec {
         NodeId node = kind == WRITE ? null : StateEncoding.node(in);
         long epoch = kind == WRITE ? 0 : epoch(in);
         List<Change.Op> ops = change(in).ops();
-        byte[] seed = StateEncoding.bytes(in, RecordHead.SEED_BYTES);
+        byte[] seed = StateEncoding.bytes(in, StoreRecordSequenceHead.SEED_BYTES);
         long time = StateEncoding.number(in, Long.MAX_VALUE);
         List<byte[]> records = new ArrayList<>();
         for (int left = StateEncoding.count(in, StateLimits.CHANGE_OPS); left > 0; left--) {

@@ -15,23 +15,23 @@ import org.trestle.cluster.log.ReplicatedLog;
  */
 record CommandSubmitter(Supplier<ReplicatedLog> log, LongConsumer latency) {
 
-    CompletionStage<Reply> submit(Command command) {
+    CompletionStage<StateMachineResult> submit(Command command) {
         long submitted = System.nanoTime();
         return log.get()
                 .submit(CommandCodec.encode(command))
                 .whenComplete((reply, failure) -> latency.accept(System.nanoTime() - submitted))
-                .thenApply(Reply::decode);
+                .thenApply(StateMachineResult::decode);
     }
 
-    CompletionStage<Reply> submitUrgent(Command command) {
-        return log.get().submitUrgent(CommandCodec.encode(command)).thenApply(Reply::decode);
+    CompletionStage<StateMachineResult> submitUrgent(Command command) {
+        return log.get().submitUrgent(CommandCodec.encode(command)).thenApply(StateMachineResult::decode);
     }
 
     static <T> CompletionStage<T> fail(String message) {
         return CompletableFuture.failedFuture(new ClusterUnavailableException(message));
     }
 
-    static <T> CompletionStage<T> full(Reply reply) {
+    static <T> CompletionStage<T> full(StateMachineResult reply) {
         return CompletableFuture.failedFuture(
                 new StateFullException("there is no room, and nothing was changed: " + reply.detail()));
     }

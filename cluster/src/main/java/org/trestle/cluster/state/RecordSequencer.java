@@ -6,38 +6,38 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.RecordHead;
-import org.trestle.cluster.api.RecordSink;
+import org.trestle.cluster.api.CommittedRecordSink;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.StoreRecordSequenceHead;
 
 /**
- * Numbers the records (bulk data) of applied changes and passes them to the {@link RecordSink}. The replicated state
- * stores only the position of the latest record ({@link RecordHead}), so neither the heap nor a snapshot grows with the
+ * Numbers the records (bulk data) of applied changes and passes them to the {@link CommittedRecordSink}. The replicated state
+ * stores only the position of the latest record ({@link StoreRecordSequenceHead}), so neither the heap nor a snapshot grows with the
  * records.
  */
 final class RecordSequencer {
     private static final byte[] NO_SEED = new byte[0];
 
-    private final TableView tables;
-    private volatile RecordSink sink = RecordSink.NONE;
+    private final ReplicatedTableState tables;
+    private volatile CommittedRecordSink sink = CommittedRecordSink.NONE;
     private volatile boolean supported;
 
     /**
-     * Whether the {@link RecordHead} row is being rewritten because records were applied, as opposed to being replaced
+     * Whether the {@link StoreRecordSequenceHead} row is being rewritten because records were applied, as opposed to being replaced
      * by a snapshot or an import. Used only on the apply thread.
      */
     private boolean advancing;
 
-    RecordSequencer(TableView tables) {
+    RecordSequencer(ReplicatedTableState tables) {
         this.tables = tables;
-        tables.watch(RecordHead.TABLE, this::changed);
+        tables.watch(StoreRecordSequenceHead.TABLE, this::changed);
     }
 
-    RecordSink sink() {
+    CommittedRecordSink sink() {
         return sink;
     }
 
-    void sink(RecordSink receiver) {
+    void sink(CommittedRecordSink receiver) {
         sink = receiver;
     }
 
@@ -46,7 +46,7 @@ final class RecordSequencer {
     }
 
     /**
-     * Returns whether all members understand commands that carry records (bulk data for the {@link RecordSink}).
+     * Returns whether all members understand commands that carry records (bulk data for the {@link CommittedRecordSink}).
      * Thread-safe.
      */
     boolean isSupported() {
@@ -58,24 +58,26 @@ final class RecordSequencer {
         if (headRow() != null) {
             return new Command.WriteRecords(write, NO_SEED);
         }
-        byte[] seed = new byte[RecordHead.SEED_BYTES];
+        byte[] seed = new byte[StoreRecordSequenceHead.SEED_BYTES];
         new SecureRandom().nextBytes(seed);
         return new Command.WriteRecords(write, seed);
     }
 
-    Reply apply(long index, Command.WriteRecords command) {
+    StateMachineResult apply(long index, Command.WriteRecords command) {
         Change change = command.change();
-        RecordHead before = RecordHead.of(headRow());
+        StoreRecordSequenceHead before = StoreRecordSequenceHead.of(headRow());
         if (before == null) {
-            if (command.seed().length != RecordHead.SEED_BYTES) {
-                return new Reply(Reply.Status.REJECTED, index, "the first records of a cluster need a seed");
+            if (command.seed().length != StoreRecordSequenceHead.SEED_BYTES) {
+                return new StateMachineResult(
+                        StateMachineResult.Status.REJECTED, index, "the first records of a cluster need a seed");
             }
-            before = new RecordHead(command.seed(), 0, 0);
+            before = new StoreRecordSequenceHead(command.seed(), 0, 0);
         }
-        RecordHead after = before.advance(change.records().size(), change.recordTime());
+        StoreRecordSequenceHead after = before.advance(change.records().size(), change.recordTime());
         List<Change.Op> ops = new ArrayList<>(change.ops().size() + 1);
         ops.addAll(change.ops());
-        ops.add(new Change.Op(RecordHead.TABLE, RecordHead.KEY, after.encode(), false, Change.ANY));
+        ops.add(new Change.Op(
+                StoreRecordSequenceHead.TABLE, StoreRecordSequenceHead.KEY, after.encode(), false, Change.ANY));
         advancing = true;
         try {
             return tables.apply(index, new Change(ops), () -> sink.applied(index, after, change.records()));
@@ -85,13 +87,13 @@ final class RecordSequencer {
     }
 
     private @Nullable Row headRow() {
-        return tables.table(RecordHead.TABLE).get(RecordHead.KEY);
+        return tables.table(StoreRecordSequenceHead.TABLE).get(StoreRecordSequenceHead.KEY);
     }
 
     private void changed(@Nullable Row before, @Nullable Row after) {
         Row row = after == null ? before : after;
-        if (!advancing && row != null && row.key().equals(RecordHead.KEY)) {
-            sink.headReplaced(RecordHead.of(after));
+        if (!advancing && row != null && row.key().equals(StoreRecordSequenceHead.KEY)) {
+            sink.headReplaced(StoreRecordSequenceHead.of(after));
         }
     }
 }

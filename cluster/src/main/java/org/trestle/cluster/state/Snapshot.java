@@ -9,15 +9,18 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
-import org.trestle.cluster.api.Attachment;
 import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StateUsage;
 import org.trestle.cluster.state.StateEncoding.MalformedException;
 
 /** The serialized form of the whole state machine. Equal states produce equal bytes, regardless of their history. */
-record Snapshot(Map<String, SortedRows> tables, SessionView.Content sessions, List<NodeView.NodeRecord> nodes) {
+record Snapshot(
+        Map<String, SortedRows> tables,
+        SessionDirectoryState.Content sessions,
+        List<MemberEpochState.NodeRecord> nodes) {
     static final int VERSION = 1;
 
     /**
@@ -27,7 +30,7 @@ record Snapshot(Map<String, SortedRows> tables, SessionView.Content sessions, Li
      */
     private static final String WAITING = "~";
 
-    static final Snapshot EMPTY = new Snapshot(Map.of(), SessionView.Content.NONE, List.of());
+    static final Snapshot EMPTY = new Snapshot(Map.of(), SessionDirectoryState.Content.NONE, List.of());
 
     void write(DataOutput out) throws IOException {
         out.writeByte(VERSION);
@@ -51,14 +54,14 @@ record Snapshot(Map<String, SortedRows> tables, SessionView.Content sessions, Li
             StateEncoding.number(out, binding.index());
         }
         StateEncoding.number(out, sessions.attachments().size());
-        for (Attachment attachment : sessions.attachments()) {
+        for (ComponentConnectionEntry attachment : sessions.attachments()) {
             StateEncoding.text(out, attachment.domain());
             StateEncoding.node(out, attachment.node());
             StateEncoding.text(out, attachment.connection());
             StateEncoding.number(out, attachment.index());
         }
         StateEncoding.number(out, nodes.size());
-        for (NodeView.NodeRecord record : nodes) {
+        for (MemberEpochState.NodeRecord record : nodes) {
             StateEncoding.node(out, record.node());
             StateEncoding.number(out, record.epoch());
             StateEncoding.number(out, record.lostAt());
@@ -81,16 +84,16 @@ record Snapshot(Map<String, SortedRows> tables, SessionView.Content sessions, Li
                     + ": run the version of Trestle that wrote it, or a newer one");
         }
         try {
-            MemoryCounter memory = new MemoryCounter(StateMemory.loadable(heap));
+            MemoryCounter memory = new MemoryCounter(StateHeapEstimator.loadable(heap));
             Map<String, SortedRows> tables = tables(in, known, memory);
             if (!memory.withinLimit()) {
                 throw new IOException("the replicated state takes " + StateUsage.mebibytes(memory.used)
                         + " of memory, and this node may use " + StateUsage.mebibytes(heap)
                         + " for everything: start it with TRESTLE_JAVA_OPTS=-Xmx"
-                        + (StateMemory.heapFor(memory.used) >> 20)
+                        + (StateHeapEstimator.heapFor(memory.used) >> 20)
                         + "m or more");
             }
-            return new Snapshot(tables, new SessionView.Content(bindings(in), attachments(in)), nodes(in));
+            return new Snapshot(tables, new SessionDirectoryState.Content(bindings(in), attachments(in)), nodes(in));
         } catch (IllegalArgumentException notLegal) {
             throw new MalformedException("snapshot: " + notLegal.getMessage());
         }
@@ -131,7 +134,7 @@ record Snapshot(Map<String, SortedRows> tables, SessionView.Content sessions, Li
                     StateEncoding.text(in, StateLimits.KEY_BYTES),
                     StateEncoding.bytes(in, StateLimits.VALUE_BYTES),
                     index(in));
-            memory.used += StateMemory.of(row);
+            memory.used += StateHeapEstimator.of(row);
             if (!memory.withinLimit()) {
                 rows.clear();
                 continue;
@@ -169,11 +172,11 @@ record Snapshot(Map<String, SortedRows> tables, SessionView.Content sessions, Li
         return List.copyOf(bindings);
     }
 
-    private static List<Attachment> attachments(DataInput in) throws IOException {
-        List<Attachment> attachments = new ArrayList<>();
+    private static List<ComponentConnectionEntry> attachments(DataInput in) throws IOException {
+        List<ComponentConnectionEntry> attachments = new ArrayList<>();
         int count = StateEncoding.count(in, StateLimits.ATTACHMENTS);
         for (int i = 0; i < count; i++) {
-            attachments.add(new Attachment(
+            attachments.add(new ComponentConnectionEntry(
                     StateEncoding.text(in, StateLimits.NAME_BYTES),
                     StateEncoding.node(in),
                     StateEncoding.text(in, StateLimits.SESSION_BYTES),
@@ -182,11 +185,11 @@ record Snapshot(Map<String, SortedRows> tables, SessionView.Content sessions, Li
         return List.copyOf(attachments);
     }
 
-    private static List<NodeView.NodeRecord> nodes(DataInput in) throws IOException {
-        List<NodeView.NodeRecord> nodes = new ArrayList<>();
+    private static List<MemberEpochState.NodeRecord> nodes(DataInput in) throws IOException {
+        List<MemberEpochState.NodeRecord> nodes = new ArrayList<>();
         int count = StateEncoding.count(in, StateLimits.MEMBERS + StateLimits.REMOVED);
         for (int i = 0; i < count; i++) {
-            nodes.add(new NodeView.NodeRecord(
+            nodes.add(new MemberEpochState.NodeRecord(
                     StateEncoding.node(in), index(in), index(in), in.readBoolean() ? StateEncoding.member(in) : null));
         }
         return List.copyOf(nodes);

@@ -31,7 +31,7 @@ final class StagedChange {
 
     /** Returns the changes that stage a piece. They must be committed in order. */
     static List<Change> put(String name, int number, Change piece) {
-        TableView.checkDistinct(piece);
+        ReplicatedTableState.checkDistinct(piece);
         byte[] encoded = CommandCodec.encode(new Command.Write(piece));
         List<Change> parts = new ArrayList<>();
         for (int from = 0; from < encoded.length; from += PART_BYTES) {
@@ -58,20 +58,22 @@ final class StagedChange {
      * Applies the staged change and clears the whole staging table, including pieces left by a node that stopped
      * midway.
      */
-    static Reply apply(long index, Command.WriteStaged staged, TableView tables) {
+    static StateMachineResult apply(long index, Command.WriteStaged staged, ReplicatedTableState tables) {
         SortedRows rows = tables.table(TABLE);
         List<List<byte[]>> pieces = pieces(staged.name(), rows);
         Change.Builder clearing = Change.of();
         rows.each(row -> clearing.delete(TABLE, row.key()));
-        Reply cleared = tables.apply(index, clearing.build());
-        if (cleared.status() != Reply.Status.APPLIED || pieces.size() != staged.pieces()) {
-            return new Reply(Reply.Status.CONFLICT, index, TABLE + "/" + staged.name());
+        StateMachineResult cleared = tables.apply(index, clearing.build());
+        if (cleared.status() != StateMachineResult.Status.APPLIED || pieces.size() != staged.pieces()) {
+            return new StateMachineResult(StateMachineResult.Status.CONFLICT, index, TABLE + "/" + staged.name());
         }
         try {
             return tables.apply(index, new PieceIterator(pieces));
         } catch (UncheckedIOException damaged) {
-            return new Reply(
-                    Reply.Status.REJECTED, index, "malformed piece of a staged change: " + damaged.getMessage());
+            return new StateMachineResult(
+                    StateMachineResult.Status.REJECTED,
+                    index,
+                    "malformed piece of a staged change: " + damaged.getMessage());
         }
     }
 

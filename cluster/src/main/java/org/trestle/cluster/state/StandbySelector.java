@@ -28,7 +28,7 @@ public final class StandbySelector implements StandbyAssignment {
     private final ClusterState state;
     private final Tables tables;
     private final Supplier<NodeId> self;
-    private final Listeners<Consumer<@Nullable Standby>> listeners = new Listeners<>();
+    private final ChangeListenerList<Consumer<@Nullable Standby>> listeners = new ChangeListenerList<>();
     private final Object choosing = new Object();
     private @Nullable Standby standby;
 

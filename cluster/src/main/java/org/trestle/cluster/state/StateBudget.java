@@ -39,26 +39,26 @@ final class StateBudget {
 
     private static final long MIN_ACCOUNT_BYTES = 2L << 20;
 
-    private static final StateShare[] SHARES = StateShare.values();
+    private static final StateQuotaCategory[] SHARES = StateQuotaCategory.values();
 
     // The bytes used by each kind of content, with tables classified as from feature level 5 on. The totals for the
     // older classification are maintained as well, because any log entry can change the feature level.
-    private final Map<StateShare, AtomicLong> heldFromLevel5 = counters();
-    private final Map<StateShare, AtomicLong> heldBelowLevel5 = counters();
+    private final Map<StateQuotaCategory, AtomicLong> heldFromLevel5 = counters();
+    private final Map<StateQuotaCategory, AtomicLong> heldBelowLevel5 = counters();
 
     private volatile long limit;
     private volatile boolean level5;
     private volatile Consumer<Resource> refusals = resource -> {};
 
-    private static Map<StateShare, AtomicLong> counters() {
-        Map<StateShare, AtomicLong> counters = new EnumMap<>(StateShare.class);
-        for (StateShare share : SHARES) {
+    private static Map<StateQuotaCategory, AtomicLong> counters() {
+        Map<StateQuotaCategory, AtomicLong> counters = new EnumMap<>(StateQuotaCategory.class);
+        for (StateQuotaCategory share : SHARES) {
             counters.put(share, new AtomicLong());
         }
         return counters;
     }
 
-    private static AtomicLong counter(Map<StateShare, AtomicLong> counters, StateShare share) {
+    private static AtomicLong counter(Map<StateQuotaCategory, AtomicLong> counters, StateQuotaCategory share) {
         return Objects.requireNonNull(counters.get(share));
     }
 
@@ -71,12 +71,12 @@ final class StateBudget {
         refusals = listener;
     }
 
-    StateShare shareOf(String table) {
-        return level5 ? StateShare.of(table) : StateShare.belowLevel5(table);
+    StateQuotaCategory shareOf(String table) {
+        return level5 ? StateQuotaCategory.of(table) : StateQuotaCategory.belowLevel5(table);
     }
 
     boolean isAlwaysAdmitted(String table) {
-        return level5 && StateShare.isAlwaysAdmitted(table);
+        return level5 && StateQuotaCategory.isAlwaysAdmitted(table);
     }
 
     /** Sets the limit to the smallest limit of {@code members}, or to 0 if one of them has not recorded its limit. */
@@ -109,7 +109,7 @@ final class StateBudget {
 
     /** Returns the reason why a kind of content may not grow by {@code growth} bytes, or null if it may. */
     @Nullable
-    String refusal(StateShare share, long growth) {
+    String refusal(StateQuotaCategory share, long growth) {
         if (!limited() || growth <= 0 || held(share) + growth <= limitOf(share)) {
             return null;
         }
@@ -121,7 +121,7 @@ final class StateBudget {
     }
 
     /** Returns how many bytes a kind of content may use while the other kinds keep their current sizes. */
-    private long limitOf(StateShare share) {
+    private long limitOf(StateQuotaCategory share) {
         long remaining = percent(share.totalPercent) - totalFor(share) + held(share);
         return Math.min(maxOf(share), Math.max(percent(share.guaranteedPercent), remaining));
     }
@@ -130,8 +130,8 @@ final class StateBudget {
      * Returns the maximum bytes for a kind of content. Rooms get an extra allowance if the state limit is large,
      * because that limit is capped at 1 GiB and so the rooms' percentage stops growing with the heap.
      */
-    private long maxOf(StateShare share) {
-        long extra = share == StateShare.ROOMS ? Math.max(0, limit - LARGE_STATE_BYTES) / 4 : 0;
+    private long maxOf(StateQuotaCategory share) {
+        long extra = share == StateQuotaCategory.ROOMS ? Math.max(0, limit - LARGE_STATE_BYTES) / 4 : 0;
         return percent(share.maxPercent) + extra;
     }
 
@@ -139,13 +139,13 @@ final class StateBudget {
         return limit / 100 * percent;
     }
 
-    private long totalFor(StateShare share) {
-        return total() - (share.yieldsToRooms() ? 0 : held(StateShare.ROOMS));
+    private long totalFor(StateQuotaCategory share) {
+        return total() - (share.yieldsToRooms() ? 0 : held(StateQuotaCategory.ROOMS));
     }
 
     /** Implements {@link org.trestle.cluster.api.Tables#admits}. Thread-safe. */
     boolean admits(Resource resource, Priority priority) {
-        StateShare share = shareOf(resource);
+        StateQuotaCategory share = shareOf(resource);
         StateUsage.Part part = part(share);
         if (part.limit() == 0 || part.bytes() < priority.shareOf(part.limit())) {
             return true;
@@ -163,31 +163,31 @@ final class StateBudget {
                 : "the data stored for " + account + " would take more than " + StateUsage.mebibytes(maxBytes);
     }
 
-    private String full(String subject, long bytes, long maxBytes, StateShare share) {
+    private String full(String subject, long bytes, long maxBytes, StateQuotaCategory share) {
         return subject + StateUsage.mebibytes(bytes) + " of the " + StateUsage.mebibytes(maxBytes)
                 + " that the node with the least memory has for this; " + share.remedy
                 + ", or give all nodes more memory (TRESTLE_JAVA_OPTS=-Xmx"
-                + StateUsage.mebibytes(StateMemory.heapFor(limit * 2)).replace(" MiB", "m")
+                + StateUsage.mebibytes(StateHeapEstimator.heapFor(limit * 2)).replace(" MiB", "m")
                 + ") and restart them one by one";
     }
 
     void add(String table, long bytes) {
-        counter(heldFromLevel5, StateShare.of(table)).addAndGet(bytes);
-        counter(heldBelowLevel5, StateShare.belowLevel5(table)).addAndGet(bytes);
+        counter(heldFromLevel5, StateQuotaCategory.of(table)).addAndGet(bytes);
+        counter(heldBelowLevel5, StateQuotaCategory.belowLevel5(table)).addAndGet(bytes);
     }
 
     void addSessions(long bytes) {
-        counter(heldFromLevel5, StateShare.SESSIONS).addAndGet(bytes);
-        counter(heldBelowLevel5, StateShare.SESSIONS).addAndGet(bytes);
+        counter(heldFromLevel5, StateQuotaCategory.SESSIONS).addAndGet(bytes);
+        counter(heldBelowLevel5, StateQuotaCategory.SESSIONS).addAndGet(bytes);
     }
 
-    private long held(StateShare share) {
+    private long held(StateQuotaCategory share) {
         return counter(level5 ? heldFromLevel5 : heldBelowLevel5, share).get();
     }
 
     private long total() {
         long total = 0;
-        for (StateShare share : SHARES) {
+        for (StateQuotaCategory share : SHARES) {
             total += held(share);
         }
         return total;
@@ -196,8 +196,8 @@ final class StateBudget {
     /** Returns the size and limit of the state and of each kind of content. Thread-safe. */
     StateUsage use() {
         List<StateUsage.Part> parts = new ArrayList<>();
-        for (StateShare share : SHARES) {
-            if (level5 || share != StateShare.ROOMS) {
+        for (StateQuotaCategory share : SHARES) {
+            if (level5 || share != StateQuotaCategory.ROOMS) {
                 parts.add(part(share));
             }
         }
@@ -209,8 +209,8 @@ final class StateBudget {
         return part(shareOf(resource));
     }
 
-    private static StateShare shareOf(Resource resource) {
-        for (StateShare share : SHARES) {
+    private static StateQuotaCategory shareOf(Resource resource) {
+        for (StateQuotaCategory share : SHARES) {
             if (share.resource == resource) {
                 return share;
             }
@@ -218,8 +218,8 @@ final class StateBudget {
         throw new IllegalArgumentException(resource.id() + " is not a share of the replicated state");
     }
 
-    private StateUsage.Part part(StateShare share) {
-        if (share == StateShare.ROOMS && !level5) {
+    private StateUsage.Part part(StateQuotaCategory share) {
+        if (share == StateQuotaCategory.ROOMS && !level5) {
             // Below feature level 5, the state machine has no quota for rooms and counts them as settings. Report half
             // of the settings quota as the limit for rooms; each node enforces that limit itself.
             return new StateUsage.Part(

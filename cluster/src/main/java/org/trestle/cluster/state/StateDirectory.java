@@ -8,14 +8,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.api.Attachment;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.log.ReplicatedLog;
-import org.trestle.cluster.state.Reply.Status;
+import org.trestle.cluster.state.StateMachineResult.Status;
 
 /**
  * Implements the session directory on top of the state machine. Input that exceeds one of the {@link StateLimits} is
@@ -28,7 +28,7 @@ public final class StateDirectory implements Directory {
     private final CommandSubmitter submission;
     private final Supplier<NodeId> self;
     private final ApplyBarrier others;
-    private final AbandonedClaims abandoned = new AbandonedClaims();
+    private final UncertainBindTracker abandoned = new UncertainBindTracker();
 
     /** {@code log} and {@code self} are queried for each write, because both change when the node joins or leaves. */
     public StateDirectory(ClusterState state, Supplier<ReplicatedLog> log, Supplier<NodeId> self, ApplyBarrier others) {
@@ -45,7 +45,7 @@ public final class StateDirectory implements Directory {
             }
 
             @Override
-            public void attached(Attachment attachment) {
+            public void attached(ComponentConnectionEntry attachment) {
                 if (abandoned.remove(attachment.connection())) {
                     release(attachment.domain(), attachment.connection());
                 }
@@ -58,7 +58,7 @@ public final class StateDirectory implements Directory {
         NodeId node = self.get();
         long epoch = state.epochs().epoch(node);
         NodeId owner = owner(account, resource);
-        CompletionStage<Reply> answer =
+        CompletionStage<StateMachineResult> answer =
                 submission.submit(new Command.Bind(node, epoch, account, resource, session, attributes));
         return awaitClaim(answer, owner, () -> abandon(account, resource, session))
                 .thenApply(index -> new Binding(account, resource, node, session, attributes, index));
@@ -101,10 +101,11 @@ public final class StateDirectory implements Directory {
     }
 
     @Override
-    public CompletionStage<Attachment> attach(String domain, String connection) {
+    public CompletionStage<ComponentConnectionEntry> attach(String domain, String connection) {
         NodeId node = self.get();
         long epoch = state.epochs().epoch(node);
-        CompletionStage<Reply> answer = submission.submit(new Command.Attach(node, epoch, domain, connection));
+        CompletionStage<StateMachineResult> answer =
+                submission.submit(new Command.Attach(node, epoch, domain, connection));
         return awaitClaim(answer, null, () -> {
                     abandoned.add(connection);
                     boolean attached = state.sessions().attachments(domain).stream()
@@ -113,7 +114,7 @@ public final class StateDirectory implements Directory {
                         release(domain, connection);
                     }
                 })
-                .thenApply(index -> new Attachment(domain, node, connection, index));
+                .thenApply(index -> new ComponentConnectionEntry(domain, node, connection, index));
     }
 
     /**
@@ -121,7 +122,8 @@ public final class StateDirectory implements Directory {
      * the outcome is unknown, the returned stage fails and {@code abandon} runs. That task removes the directory entry
      * in case it is committed after all, so that no entry remains without a stream.
      */
-    private CompletionStage<Long> awaitClaim(CompletionStage<Reply> answer, @Nullable NodeId owner, Runnable abandon) {
+    private CompletionStage<Long> awaitClaim(
+            CompletionStage<StateMachineResult> answer, @Nullable NodeId owner, Runnable abandon) {
         return onFailure(answer, abandon).thenCompose(reply -> switch (reply.status()) {
             case APPLIED, NOTHING ->
                 onFailure(
@@ -179,7 +181,7 @@ public final class StateDirectory implements Directory {
         return settle(submission.submit(new Command.Detach(domain, connection)));
     }
 
-    private static CompletionStage<Void> settle(CompletionStage<Reply> answer) {
+    private static CompletionStage<Void> settle(CompletionStage<StateMachineResult> answer) {
         return answer.thenCompose(reply -> switch (reply.status()) {
             case FULL -> CommandSubmitter.<Void>full(reply);
             case REJECTED -> CommandSubmitter.<Void>fail("the cluster refused: " + reply.detail());
@@ -229,13 +231,13 @@ public final class StateDirectory implements Directory {
     }
 
     @Override
-    public @Nullable Attachment active(String domain) {
-        List<Attachment> attachments = state.sessions().attachments(domain);
+    public @Nullable ComponentConnectionEntry active(String domain) {
+        List<ComponentConnectionEntry> attachments = state.sessions().attachments(domain);
         return attachments.isEmpty() ? null : attachments.get(0);
     }
 
     @Override
-    public List<Attachment> attachments(String domain) {
+    public List<ComponentConnectionEntry> attachments(String domain) {
         return state.sessions().attachments(domain);
     }
 

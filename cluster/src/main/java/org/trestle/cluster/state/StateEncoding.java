@@ -89,7 +89,7 @@ final class StateEncoding {
     }
 
     static NodeId node(DataInput in) throws IOException {
-        return DecodedNodeIds.of(in.readLong());
+        return NodeIdInterner.of(in.readLong());
     }
 
     static void address(DataOutput out, NodeAddress address) throws IOException {

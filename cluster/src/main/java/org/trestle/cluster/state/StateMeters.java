@@ -9,7 +9,7 @@ import org.trestle.cluster.budget.Budget;
 import org.trestle.cluster.budget.Resource;
 
 /**
- * Publishes the size and limit of the replicated state and of each {@link StateShare} as a budget, which gives them
+ * Publishes the size and limit of the replicated state and of each {@link StateQuotaCategory} as a budget, which gives them
  * metrics and alarms. Also publishes the commit latency.
  */
 public final class StateMeters {
@@ -22,7 +22,7 @@ public final class StateMeters {
         Budget.observe(
                 Resource.STATE, () -> budget.use().bytes(), () -> budget.use().limit(), registry);
         Map<Resource, Counter> refusals = new EnumMap<>(Resource.class);
-        for (StateShare share : StateShare.values()) {
+        for (StateQuotaCategory share : StateQuotaCategory.values()) {
             Resource resource = share.resource;
             refusals.put(
                     resource,

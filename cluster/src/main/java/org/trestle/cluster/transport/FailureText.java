@@ -1,7 +1,7 @@
 package org.trestle.cluster.transport;
 
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 
 /** Formats failures for the peer or the operator. */
 final class FailureText {
@@ -21,7 +21,7 @@ final class FailureText {
     }
 
     private static String message(Throwable failure) {
-        String message = Failures.describe(failure);
+        String message = FailureCauses.describe(failure);
         return message.length() > LONGEST ? message.substring(0, LONGEST) : message;
     }
 }

@@ -166,21 +166,21 @@ final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSin
      */
     private void joinPlane(ByteBuf placement, Runnable answer) {
         helloSeen = true;
-        ControlThreads threads = context.threads;
+        ControlPlaneEventLoops threads = context.threads;
         ChannelHandlerContext open = channel;
         if (threads == null || open == null) {
             answer.run();
             return;
         }
         cancelDeadline();
-        LinkHandOff.move(open.channel(), loopFor(placement, threads), () -> {
+        EventLoopHandOff.move(open.channel(), loopFor(placement, threads), () -> {
             if (open.channel().isActive()) {
                 answer.run();
             }
         });
     }
 
-    private EventLoop loopFor(ByteBuf placement, ControlThreads threads) {
+    private EventLoop loopFor(ByteBuf placement, ControlPlaneEventLoops threads) {
         int kind = placement.isReadable() ? placement.readUnsignedByte() : 0;
         if (kind == Frames.CONTROL_LINK) {
             return threads.control();

@@ -44,13 +44,17 @@ public final class JoinClient implements AutoCloseable {
      * @param body builds the request from the channel binding, which is the SHA-256 of the server's certificate
      */
     public CompletionStage<byte[]> request(
-            NodeAddress to, JoinTrust trust, String subject, Function<byte[], byte[]> body, Duration timeout) {
+            NodeAddress to,
+            JoinTlsAuthentication trust,
+            String subject,
+            Function<byte[], byte[]> body,
+            Duration timeout) {
         EventLoop loop = group.next();
         SSLEngine engine = PeerTls.engine(trust.context(timers::now), true);
         SSLParameters parameters = engine.getSSLParameters();
         parameters.setServerNames(List.of(new SNIHostName(trust.serverName())));
         engine.setSSLParameters(parameters);
-        JoinCall call = new JoinCall(to, Frames.subject(subject), body, limits);
+        OutboundJoinRequest call = new OutboundJoinRequest(to, Frames.subject(subject), body, limits);
         Timers.Timer deadline = timers.after(timeout, () -> loop.execute(call::onTimeout));
         lookup.lookup(to.host())
                 .whenComplete((address, unknown) -> loop.execute(() -> {
@@ -65,7 +69,7 @@ public final class JoinClient implements AutoCloseable {
         return answer;
     }
 
-    private void connect(EventLoop loop, InetAddress address, int port, SSLEngine engine, JoinCall call) {
+    private void connect(EventLoop loop, InetAddress address, int port, SSLEngine engine, OutboundJoinRequest call) {
         ChannelFuture connecting = new Bootstrap()
                 .group(loop)
                 .channel(LinkContext.socketType(group))
@@ -84,7 +88,7 @@ public final class JoinClient implements AutoCloseable {
         connecting.addListener(done -> {
             Throwable cause = done.cause();
             if (cause != null) {
-                boolean refused = ConnectionRefused.is(cause);
+                boolean refused = ConnectionRefusalDetector.is(cause);
                 call.end(
                         refused ? Kind.REFUSED : Kind.UNREACHABLE,
                         refused ? "connection refused" : "cannot connect: " + cause.getMessage());

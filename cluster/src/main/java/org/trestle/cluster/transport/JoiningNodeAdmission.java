@@ -45,16 +45,16 @@ final class JoiningNodeAdmission {
 
     /** Returns the TLS engine for a joining node of this kind, or null if none is admitted now. */
     @Nullable
-    SSLEngine engine(JoinKind kind, PeerTls tls) {
+    SSLEngine engine(JoinAuthenticationMethod kind, PeerTls tls) {
         JoinPolicy now = policy;
-        if (kind == JoinKind.INVITED) {
+        if (kind == JoinAuthenticationMethod.INVITED) {
             return now.open() ? PeerTls.engine(tls.forInvited(), false) : null;
         }
         TlsCredential own = now.credential();
         if (own == null) {
             return null;
         }
-        SSLEngine engine = PeerTls.engine(PeerTls.context(own, PinnedTrust.of(now::trusted)), false);
+        SSLEngine engine = PeerTls.engine(PeerTls.context(own, PinnedTrustManager.of(now::trusted)), false);
         engine.setNeedClientAuth(true);
         return engine;
     }
@@ -64,8 +64,8 @@ final class JoiningNodeAdmission {
      * in the meantime.
      */
     @Nullable
-    X509Certificate presentedCertificate(JoinKind kind, PeerTls tls) {
-        TlsCredential own = kind == JoinKind.INVITED ? tls.credential() : policy.credential();
+    X509Certificate presentedCertificate(JoinAuthenticationMethod kind, PeerTls tls) {
+        TlsCredential own = kind == JoinAuthenticationMethod.INVITED ? tls.credential() : policy.credential();
         return own == null ? null : own.chain().get(0);
     }
 

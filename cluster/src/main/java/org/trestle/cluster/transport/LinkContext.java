@@ -38,7 +38,7 @@ final class LinkContext {
 
     final EventLoopGroup group;
     final List<EventLoop> dataLoops;
-    final @Nullable ControlThreads threads;
+    final @Nullable ControlPlaneEventLoops threads;
     final Timers timers;
     final TransportLimits limits;
     final TransportMeters meters;
@@ -59,7 +59,7 @@ final class LinkContext {
 
     LinkContext(
             EventLoopGroup group,
-            @Nullable ControlThreads threads,
+            @Nullable ControlPlaneEventLoops threads,
             Timers timers,
             TransportLimits limits,
             TransportMeters meters,

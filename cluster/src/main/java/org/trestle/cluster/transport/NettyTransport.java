@@ -31,19 +31,19 @@ public final class NettyTransport implements PeerTransport {
     private final JoiningNodeAdmission joinAdmission;
     private final PortListener listener;
     private final Object addressBookLock = new Object();
-    private final LinkPlane data;
+    private final OutboundLinkGroup data;
 
     /**
      * The links for large transfers, kept separate so that they do not delay other traffic. They carry only requests,
      * and the link to a peer is opened by the first large transfer to it.
      */
-    private final LinkPlane bulk;
+    private final OutboundLinkGroup bulk;
 
     /**
      * The sets of links: first the one for client traffic (data plane), then, if it exists, the one for Raft and
      * failure detection (control plane).
      */
-    private final List<LinkPlane> planes;
+    private final List<OutboundLinkGroup> planes;
 
     private boolean closed;
 
@@ -61,7 +61,7 @@ public final class NettyTransport implements PeerTransport {
     public NettyTransport(
             TransportIdentity identity,
             EventLoopGroup group,
-            @Nullable ControlThreads threads,
+            @Nullable ControlPlaneEventLoops threads,
             Timers timers,
             TransportLimits limits,
             MeterRegistry meters) {
@@ -69,11 +69,11 @@ public final class NettyTransport implements PeerTransport {
         accepted = new InboundConnections(limits.connectionsPerPeer(), limits.handshakes());
         joinAdmission = new JoiningNodeAdmission(timers, limits);
         listener = new PortListener(context, accepted, joinAdmission);
-        data = new LinkPlane(this, context, context.dataLoops);
-        bulk = new LinkPlane(this, context, List.of(context.dataLoops.get(context.dataLoops.size() - 1)));
+        data = new OutboundLinkGroup(this, context, context.dataLoops);
+        bulk = new OutboundLinkGroup(this, context, List.of(context.dataLoops.get(context.dataLoops.size() - 1)));
         planes = threads == null
                 ? List.of(data)
-                : List.of(data, new LinkPlane(this, context, List.of(threads.control())));
+                : List.of(data, new OutboundLinkGroup(this, context, List.of(threads.control())));
         context.onInboundLink = node -> {
             planes.forEach(plane -> plane.redial(node));
             bulk.redial(node);
@@ -131,7 +131,7 @@ public final class NettyTransport implements PeerTransport {
         context.lookup.close();
         context.meters.close();
         CompletableFuture<?>[] done = Stream.concat(planes.stream(), Stream.of(bulk))
-                .map(LinkPlane::settled)
+                .map(OutboundLinkGroup::settled)
                 .toArray(CompletableFuture<?>[]::new);
         return port.thenCompose(released -> CompletableFuture.allOf(done));
     }
@@ -243,7 +243,7 @@ public final class NettyTransport implements PeerTransport {
      * (Raft and failure detection), the whole network path is probably dead, so the links for client traffic are
      * reconnected too.
      */
-    void onLinkSilent(LinkPlane plane, NodeId node) {
+    void onLinkSilent(OutboundLinkGroup plane, NodeId node) {
         plane.dropOneWayLinks(node);
         if (plane != data && plane != bulk) {
             data.dropOneWayLinks(node);

@@ -98,7 +98,7 @@ final class OutboundConnection extends ChannelInboundHandlerAdapter implements F
     }
 
     private void connectFailed(Throwable cause) {
-        if (ConnectionRefused.is(cause)) {
+        if (ConnectionRefusalDetector.is(cause)) {
             end(Kind.REFUSED, "connection refused");
         } else {
             end(Kind.UNREACHABLE, "cannot connect: " + cause.getMessage());

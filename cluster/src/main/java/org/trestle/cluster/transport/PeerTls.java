@@ -33,14 +33,14 @@ final class PeerTls {
     private static final Logger LOG = LoggerFactory.getLogger(PeerTls.class);
 
     private final TransportIdentity identity;
-    private final PeerTrust trust;
+    private final ClusterCaTrustManager trust;
     private final TlsCredential credential;
     private final SslContext dialling;
     private final SslContext accepting;
 
     PeerTls(TransportIdentity identity, Supplier<Instant> now) {
         this.identity = identity;
-        this.trust = new PeerTrust(
+        this.trust = new ClusterCaTrustManager(
                 identity.authorities(),
                 now,
                 new ClockSkewDetector(
@@ -125,7 +125,7 @@ final class PeerTls {
 
     /** Creates a context that presents this node's certificate and requests no client certificate. */
     SSLContext forInvited() {
-        return context(credential, PinnedTrust.of(nobody -> false));
+        return context(credential, PinnedTrustManager.of(nobody -> false));
     }
 
     /** Returns the channel binding that ties a proof to the server that presented {@code certificate}. */

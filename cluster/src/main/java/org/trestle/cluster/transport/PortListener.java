@@ -44,7 +44,7 @@ final class PortListener {
     }
 
     private void bind(InetAddress address, int port, CompletableFuture<Void> bound) {
-        ControlThreads threads = context.threads;
+        ControlPlaneEventLoops threads = context.threads;
         ChannelFuture binding = new ServerBootstrap()
                 .group(threads == null ? context.group : threads.acceptor())
                 .channel(context.serverType())

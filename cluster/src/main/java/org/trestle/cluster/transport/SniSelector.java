@@ -33,7 +33,7 @@ final class SniSelector extends AbstractSniHandler<SSLEngine> {
 
     @Override
     protected Future<SSLEngine> lookup(ChannelHandlerContext ctx, @Nullable String name) {
-        JoinKind kind = JoinKind.named(name);
+        JoinAuthenticationMethod kind = JoinAuthenticationMethod.named(name);
         SSLEngine engine = kind == null ? link.tls().server() : joinAdmission.engine(kind, link.tls());
         return engine == null
                 ? ctx.executor().newFailedFuture(new JoiningDisabledException())
@@ -55,11 +55,11 @@ final class SniSelector extends AbstractSniHandler<SSLEngine> {
         ssl.setHandshakeTimeoutMillis(context.limits.handshakeTime().toMillis());
         ssl.setCloseNotifyFlushTimeoutMillis(0);
         ChannelPipeline pipeline = ctx.pipeline();
-        JoinKind kind = JoinKind.named(name);
+        JoinAuthenticationMethod kind = JoinAuthenticationMethod.named(name);
         if (kind == null) {
             pipeline.addBefore(pipeline.context(link).name(), "frames", link.decoder());
         } else {
-            JoinLink joinLink = new JoinLink(context, joinAdmission, kind);
+            InboundJoinHandler joinLink = new InboundJoinHandler(context, joinAdmission, kind);
             pipeline.replace(link, "guest", joinLink);
             pipeline.addBefore("guest", "frames", joinLink.decoder());
             pipeline.addFirst(new JoinInputLimit(context.limits.joinFrameBytes()));

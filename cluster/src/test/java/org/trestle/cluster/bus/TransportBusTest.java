@@ -133,7 +133,7 @@ final class TransportBusTest {
     @AfterEach
     void release() {
         for (End each : List.of(a, b)) {
-            each.bus.close(new HeldFrameStore(directory), task -> {});
+            each.bus.close(new UnacknowledgedFrameStore(directory), task -> {});
         }
         pass(100);
     }
@@ -366,13 +366,13 @@ final class TransportBusTest {
         a.epoch = 0;
         assertTrue(a.bus.holdUntilServing(number(1)));
         pass(100);
-        a.bus.close(new HeldFrameStore(directory), Runnable::run);
+        a.bus.close(new UnacknowledgedFrameStore(directory), Runnable::run);
         pass(60_000);
         assertEquals(List.of(), a.returned);
 
         End again = new End(A);
         again.epoch = 0;
-        again.bus.resume(new HeldFrameStore(directory), Runnable::run);
+        again.bus.resume(new UnacknowledgedFrameStore(directory), Runnable::run);
         pass(1000);
         assertEquals(List.of(), again.returned, "the node is not serving yet");
         again.epoch = 50;
@@ -381,7 +381,7 @@ final class TransportBusTest {
         assertEquals(List.of(61L, 61L), again.ages);
 
         End once = new End(A);
-        once.bus.resume(new HeldFrameStore(directory), Runnable::run);
+        once.bus.resume(new UnacknowledgedFrameStore(directory), Runnable::run);
         pass(1000);
         assertEquals(List.of(), once.returned, "frames are returned only once, even if the node is then killed");
     }
@@ -389,7 +389,7 @@ final class TransportBusTest {
     @Test
     void aCorruptFileIsIgnored() throws IOException {
         Files.write(directory.resolve("held"), new byte[] {1, 0, 0, 0, 9, 1});
-        a.bus.resume(new HeldFrameStore(directory), Runnable::run);
+        a.bus.resume(new UnacknowledgedFrameStore(directory), Runnable::run);
         pass(100);
         assertEquals(List.of(), a.returned);
     }
@@ -405,7 +405,7 @@ final class TransportBusTest {
             pass(5);
         }
         assertTrue(taken >= 10, "taken: " + taken);
-        a.bus.close(new HeldFrameStore(directory), Runnable::run);
+        a.bus.close(new UnacknowledgedFrameStore(directory), Runnable::run);
         network.heal();
         pass(1000);
         assertEquals(1, big.refCnt(), "nothing is kept in memory");

@@ -17,7 +17,8 @@ import org.trestle.cluster.sim.TestNode;
 
 /** A simulated cluster in which every process runs failure detection and the bus. */
 final class LivenessCluster {
-    static final Lease LEASE = new Lease(Duration.ofSeconds(2), Duration.ofMillis(500), Duration.ofMillis(250));
+    static final LeaseTiming LEASE =
+            new LeaseTiming(Duration.ofSeconds(2), Duration.ofMillis(500), Duration.ofMillis(250));
 
     /** One process. */
     record Process(TestNode node, Liveness liveness, TransportBus bus, List<String> received, List<Boolean> serving) {}

@@ -20,9 +20,9 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.CommittedRecordSink;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.RecordSink;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.log.LogTuning;
 import org.trestle.cluster.membership.CrashPoint;
@@ -88,7 +88,7 @@ final class LoopbackCluster implements AutoCloseable {
                 metrics,
                 new NettyTransportFactory(loops, timers, metrics),
                 crashes,
-                RecordSink.NONE));
+                CommittedRecordSink.NONE));
         open.add(node);
         return node;
     }

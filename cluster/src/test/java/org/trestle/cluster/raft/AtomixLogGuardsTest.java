@@ -178,7 +178,8 @@ final class AtomixLogGuardsTest {
             @Override
             public void restore(long index, DataInput in) {}
         };
-        ReplicatedMachine replica = new ReplicatedMachine(broken, new AppliedIndex(), halts::add, () -> {});
+        DeduplicatingStateMachine replica =
+                new DeduplicatingStateMachine(broken, new AppliedIndex(), halts::add, () -> {});
         assertThrows(IllegalStateException.class, replica::capture);
         assertEquals(List.of("cannot write a snapshot"), halts);
     }
@@ -186,21 +187,24 @@ final class AtomixLogGuardsTest {
     @Test
     void aRepeatedBatchTakesEffectOnceAndGetsTheSameAnswer() {
         RecordingMachine tally = new RecordingMachine();
-        ReplicatedMachine replica = new ReplicatedMachine(tally, new AppliedIndex(), why -> {}, () -> {});
-        byte[] batch =
-                new Batch(7, 3, 1, Batch.Kind.COMMANDS, List.of(LogCluster.bytes("a"), LogCluster.bytes("b"))).encode();
+        DeduplicatingStateMachine replica =
+                new DeduplicatingStateMachine(tally, new AppliedIndex(), why -> {}, () -> {});
+        byte[] batch = new CommandBatch(
+                        7, 3, 1, CommandBatch.Kind.COMMANDS, List.of(LogCluster.bytes("a"), LogCluster.bytes("b")))
+                .encode();
         byte[] first = replica.apply(10, batch);
         byte[] again = replica.apply(11, batch);
         assertEquals(List.of("a", "b"), tally.words());
         assertEquals(List.copyOf(hex(first)), List.copyOf(hex(again)));
-        byte[] nextRun = new Batch(7, 12, 1, Batch.Kind.COMMANDS, List.of(LogCluster.bytes("c"))).encode();
+        byte[] nextRun =
+                new CommandBatch(7, 12, 1, CommandBatch.Kind.COMMANDS, List.of(LogCluster.bytes("c"))).encode();
         replica.apply(13, nextRun);
         replica.apply(14, batch);
         assertEquals(List.of("a", "b", "c"), tally.words());
     }
 
     private static List<String> hex(byte[] results) {
-        return Batch.decodeResults(results).stream()
+        return CommandBatch.decodeResults(results).stream()
                 .map(java.util.HexFormat.of()::formatHex)
                 .toList();
     }
@@ -208,22 +212,24 @@ final class AtomixLogGuardsTest {
     @Test
     void engineStateSurvivesASnapshot() throws IOException {
         RecordingMachine tally = new RecordingMachine();
-        ReplicatedMachine replica = new ReplicatedMachine(tally, new AppliedIndex(), why -> {}, () -> {});
+        DeduplicatingStateMachine replica =
+                new DeduplicatingStateMachine(tally, new AppliedIndex(), why -> {}, () -> {});
         NodeId gone = new NodeId("00000000000000ab");
-        byte[] batch = new Batch(7, 3, 1, Batch.Kind.COMMANDS, List.of(LogCluster.bytes("a"))).encode();
+        byte[] batch = new CommandBatch(7, 3, 1, CommandBatch.Kind.COMMANDS, List.of(LogCluster.bytes("a"))).encode();
         replica.apply(10, batch);
         byte[] id =
                 java.nio.ByteBuffer.allocate(8).putLong(MemberIds.number(gone)).array();
-        replica.apply(11, new Batch(7, 3, 2, Batch.Kind.RETIRE, List.of(id)).encode());
+        replica.apply(11, new CommandBatch(7, 3, 2, CommandBatch.Kind.RETIRE, List.of(id)).encode());
         replica.capture();
         StateMachine.Image image = java.util.Objects.requireNonNull(replica.captured());
-        replica.apply(12, new Batch(7, 3, 3, Batch.Kind.COMMANDS, List.of(LogCluster.bytes("later"))).encode());
+        replica.apply(
+                12, new CommandBatch(7, 3, 3, CommandBatch.Kind.COMMANDS, List.of(LogCluster.bytes("later"))).encode());
         ByteArrayOutputStream body = new ByteArrayOutputStream();
         byte[] header = SnapshotBody.write(image, body);
 
         RecordingMachine other = new RecordingMachine();
         AppliedIndex applied = new AppliedIndex();
-        ReplicatedMachine copy = new ReplicatedMachine(other, applied, why -> {}, () -> {});
+        DeduplicatingStateMachine copy = new DeduplicatingStateMachine(other, applied, why -> {}, () -> {});
         copy.restore(header, new ByteArrayInputStream(body.toByteArray()));
         assertEquals(1, copy.position());
         assertEquals(11, applied.index());
@@ -249,11 +255,11 @@ final class AtomixLogGuardsTest {
 
     @Test
     void aBatchWithAnExcessiveLengthIsRefused() {
-        byte[] bytes = new Batch(1, 1, 1, Batch.Kind.BARRIER, List.of(new byte[0])).encode();
+        byte[] bytes = new CommandBatch(1, 1, 1, CommandBatch.Kind.BARRIER, List.of(new byte[0])).encode();
         bytes[26] = 127;
-        assertThrows(IllegalArgumentException.class, () -> Batch.decode(bytes));
+        assertThrows(IllegalArgumentException.class, () -> CommandBatch.decode(bytes));
         bytes[0] = 2;
-        assertThrows(IllegalArgumentException.class, () -> Batch.decode(bytes));
+        assertThrows(IllegalArgumentException.class, () -> CommandBatch.decode(bytes));
     }
 
     @Test

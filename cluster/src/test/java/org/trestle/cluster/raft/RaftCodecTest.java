@@ -34,7 +34,7 @@ final class RaftCodecTest {
     }
 
     private PrimitiveOperation batch() {
-        return new PrimitiveOperation(LeaderSession.APPLY_BATCH, bytes());
+        return new PrimitiveOperation(RaftClientSession.APPLY_BATCH, bytes());
     }
 
     private long number() {

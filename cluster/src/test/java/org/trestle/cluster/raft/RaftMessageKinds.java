@@ -26,7 +26,7 @@ final class RaftMessageKinds {
     private RaftMessageKinds() {}
 
     static String of(String subject, byte[] request) {
-        if (!subject.equals(RaftLink.SUBJECT)) {
+        if (!subject.equals(RaftMessageSender.SUBJECT)) {
             return subject;
         }
         Object message = RaftCodec.decode(request).message();

@@ -4,8 +4,8 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.Attachment;
 import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.Subscription;
 
@@ -48,7 +48,7 @@ public final class LocalDirectory implements Directory {
     }
 
     @Override
-    public CompletionStage<Attachment> attach(String domain, String connection) {
+    public CompletionStage<ComponentConnectionEntry> attach(String domain, String connection) {
         return node.directory().attach(domain, connection);
     }
 
@@ -68,12 +68,12 @@ public final class LocalDirectory implements Directory {
     }
 
     @Override
-    public @Nullable Attachment active(String domain) {
+    public @Nullable ComponentConnectionEntry active(String domain) {
         return node.directory().active(domain);
     }
 
     @Override
-    public List<Attachment> attachments(String domain) {
+    public List<ComponentConnectionEntry> attachments(String domain) {
         return node.directory().attachments(domain);
     }
 

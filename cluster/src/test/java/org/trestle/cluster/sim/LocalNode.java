@@ -6,10 +6,10 @@ import org.trestle.cluster.api.NodeAddress;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.state.ApplyBarrier;
 import org.trestle.cluster.state.ClusterState;
+import org.trestle.cluster.state.MemberCommandSubmitter;
 import org.trestle.cluster.state.MemberRecord;
-import org.trestle.cluster.state.NodeCommands;
 import org.trestle.cluster.state.StateDirectory;
-import org.trestle.cluster.state.StateTables;
+import org.trestle.cluster.state.StateMachineTables;
 
 /**
  * A cluster of one in memory: tables and directory that share one state, and complete every write before the call returns.
@@ -20,9 +20,9 @@ public final class LocalNode {
     private final ClusterState state = new ClusterState();
     private final LocalLog log = new LocalLog(SELF, state);
     private final ApplyBarrier alone = index -> CompletableFuture.completedFuture(null);
-    private final StateTables tables = new StateTables(state, () -> log, alone);
+    private final StateMachineTables tables = new StateMachineTables(state, () -> log, alone);
     private final StateDirectory directory = new StateDirectory(state, () -> log, () -> SELF, alone);
-    private final NodeCommands nodes = new NodeCommands(() -> log);
+    private final MemberCommandSubmitter nodes = new MemberCommandSubmitter(() -> log);
 
     public LocalNode() {
         NodeAddress cluster = new NodeAddress("127.0.0.1", 5290);
@@ -34,7 +34,7 @@ public final class LocalNode {
         return state;
     }
 
-    public StateTables tables() {
+    public StateMachineTables tables() {
         return tables;
     }
 
@@ -42,7 +42,7 @@ public final class LocalNode {
         return directory;
     }
 
-    public NodeCommands nodes() {
+    public MemberCommandSubmitter nodes() {
         return nodes;
     }
 

@@ -10,7 +10,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.TablesImage;
+import org.trestle.cluster.api.TablesSnapshot;
 
 /** Tables of a cluster of one, in memory: every write is complete when the call returns. */
 public final class LocalTables implements Tables {
@@ -65,7 +65,7 @@ public final class LocalTables implements Tables {
     }
 
     @Override
-    public TablesImage image() {
+    public TablesSnapshot image() {
         return node.tables().image();
     }
 

@@ -4,11 +4,11 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import org.trestle.cluster.api.Attachment;
 import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.state.NodeCommands;
+import org.trestle.cluster.state.MemberCommandSubmitter;
 
 /**
  * Models how a server process uses the session directory. It announces that it is up, tracks the sessions and
@@ -51,7 +51,7 @@ final class SimSessions {
             }
 
             @Override
-            public void detached(Attachment attachment, Directory.Cause cause) {
+            public void detached(ComponentConnectionEntry attachment, Directory.Cause cause) {
                 connections.remove(attachment.connection());
             }
 
@@ -117,7 +117,7 @@ final class SimSessions {
         long before = gaps;
         node.nodes().up(node.record()).whenComplete((result, failure) -> {
             asking = false;
-            if (failure == null && result.verdict() == NodeCommands.Verdict.DONE && before == gaps) {
+            if (failure == null && result.verdict() == MemberCommandSubmitter.Verdict.DONE && before == gaps) {
                 endAll();
                 epoch = result.index();
             }

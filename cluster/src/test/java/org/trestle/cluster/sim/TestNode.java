@@ -9,10 +9,10 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.log.StateMachine;
 import org.trestle.cluster.state.ClusterState;
+import org.trestle.cluster.state.MemberCommandSubmitter;
 import org.trestle.cluster.state.MemberRecord;
-import org.trestle.cluster.state.NodeCommands;
 import org.trestle.cluster.state.StateDirectory;
-import org.trestle.cluster.state.StateTables;
+import org.trestle.cluster.state.StateMachineTables;
 import org.trestle.cluster.transport.PeerTransport;
 
 /** One process of a {@link TestCluster} node. Only its log survives it. */
@@ -21,18 +21,18 @@ public final class TestNode {
     private final SimProcess process;
     private final PeerTransport transport;
     private final ClusterState state = new ClusterState();
-    private final StateTables tables;
+    private final StateMachineTables tables;
     private final StateDirectory directory;
-    private final NodeCommands nodes;
+    private final MemberCommandSubmitter nodes;
     private @Nullable ReplicatedLog log;
 
     TestNode(TestCluster cluster, MemberRecord record, SimProcess process, PeerTransport transport) {
         this.record = record;
         this.process = process;
         this.transport = transport;
-        this.tables = new StateTables(state, this::log, index -> cluster.everywhere(this, index));
+        this.tables = new StateMachineTables(state, this::log, index -> cluster.everywhere(this, index));
         this.directory = new StateDirectory(state, this::log, this::id, index -> cluster.everywhere(this, index));
-        this.nodes = new NodeCommands(this::log);
+        this.nodes = new MemberCommandSubmitter(this::log);
     }
 
     void log(ReplicatedLog opened) {
@@ -92,7 +92,7 @@ public final class TestNode {
         return state;
     }
 
-    public StateTables tables() {
+    public StateMachineTables tables() {
         return tables;
     }
 
@@ -100,7 +100,7 @@ public final class TestNode {
         return directory;
     }
 
-    public NodeCommands nodes() {
+    public MemberCommandSubmitter nodes() {
         return nodes;
     }
 

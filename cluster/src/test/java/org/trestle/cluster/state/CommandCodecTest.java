@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.sim.Gen;
 import org.trestle.cluster.sim.Property;
-import org.trestle.cluster.state.Reply.Status;
+import org.trestle.cluster.state.StateMachineResult.Status;
 
 final class CommandCodecTest {
     private static final List<Command> ONE_OF_EACH = List.of(
@@ -95,7 +95,7 @@ final class CommandCodecTest {
 
     private static void survives(byte[] command) {
         ClusterState state = new ClusterState();
-        assertEquals(1, Reply.decode(state.apply(1, command)).index());
+        assertEquals(1, StateMachineResult.decode(state.apply(1, command)).index());
         assertEquals(1, state.appliedIndex());
     }
 
@@ -152,7 +152,7 @@ final class CommandCodecTest {
     private static void assertRejected(byte[] command) {
         ClusterState state = new ClusterState();
         String before = state.digest();
-        Reply reply = Reply.decode(state.apply(7, command));
+        StateMachineResult reply = StateMachineResult.decode(state.apply(7, command));
         assertEquals(Status.REJECTED, reply.status());
         assertEquals(7, reply.index());
         assertTrue(reply.detail().startsWith("malformed command: "), reply.detail());
@@ -175,11 +175,12 @@ final class CommandCodecTest {
     void aMalformedReplyIsARejection() {
         for (Status status : Status.values()) {
             for (String detail : List.of("", "x", "Zoë")) {
-                Reply reply = new Reply(status, 300, detail);
-                assertEquals(reply, Reply.decode(reply.encode()));
+                StateMachineResult reply = new StateMachineResult(status, 300, detail);
+                assertEquals(reply, StateMachineResult.decode(reply.encode()));
             }
         }
-        assertEquals(Status.REJECTED, Reply.decode(new byte[0]).status());
-        assertEquals(Status.REJECTED, Reply.decode(new byte[] {99, 1}).status());
+        assertEquals(Status.REJECTED, StateMachineResult.decode(new byte[0]).status());
+        assertEquals(
+                Status.REJECTED, StateMachineResult.decode(new byte[] {99, 1}).status());
     }
 }

@@ -4,8 +4,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.Attachment;
 import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
@@ -63,12 +63,12 @@ final class EventRecorder implements Directory.Listener, NodeListener {
     }
 
     @Override
-    public void attached(Attachment attachment) {
+    public void attached(ComponentConnectionEntry attachment) {
         lines.add("attached " + attachment.connection());
     }
 
     @Override
-    public void detached(Attachment attachment, Directory.Cause cause) {
+    public void detached(ComponentConnectionEntry attachment, Directory.Cause cause) {
         lines.add("detached " + attachment.connection() + " " + cause);
     }
 

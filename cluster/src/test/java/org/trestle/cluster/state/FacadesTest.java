@@ -17,10 +17,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.api.Attachment;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
@@ -32,8 +32,8 @@ final class FacadesTest {
     private final ClusterState state = new ClusterState();
     private final LocalLog log = new LocalLog(A, state);
     private final List<CompletableFuture<Void>> waiting = new ArrayList<>();
-    private final StateTables tables = new StateTables(state, () -> log, this::everywhere);
-    private final NodeCommands nodes = new NodeCommands(() -> log);
+    private final StateMachineTables tables = new StateMachineTables(state, () -> log, this::everywhere);
+    private final MemberCommandSubmitter nodes = new MemberCommandSubmitter(() -> log);
     private final StateDirectory directory = new StateDirectory(state, () -> log, () -> A, this::everywhere);
 
     FacadesTest() {
@@ -146,11 +146,13 @@ final class FacadesTest {
     @Test
     void attachCompletesWhenItIsAppliedEverywhere() {
         assertNull(directory.active("cb1.x"));
-        CompletableFuture<Attachment> first = directory.attach("cb1.x", "c1").toCompletableFuture();
-        CompletableFuture<Attachment> second = directory.attach("cb1.x", "c2").toCompletableFuture();
+        CompletableFuture<ComponentConnectionEntry> first =
+                directory.attach("cb1.x", "c1").toCompletableFuture();
+        CompletableFuture<ComponentConnectionEntry> second =
+                directory.attach("cb1.x", "c2").toCompletableFuture();
         assertFalse(first.isDone());
         waiting.forEach(everywhere -> everywhere.complete(null));
-        assertEquals(new Attachment("cb1.x", A, "c2", 3), directory.active("cb1.x"));
+        assertEquals(new ComponentConnectionEntry("cb1.x", A, "c2", 3), directory.active("cb1.x"));
         assertEquals(List.of(now(second), now(first)), directory.attachments("cb1.x"));
         now(directory.detach("cb1.x", "c2"));
         assertEquals(now(first), directory.active("cb1.x"));
@@ -168,7 +170,7 @@ final class FacadesTest {
     @Test
     void aClaimThatFailsInFlightIsReleased() {
         CompletionStage<Binding> bind = directory.bind("a@x", "r", "s1", NONE);
-        CompletionStage<Attachment> attach = directory.attach("cb1.x", "c1");
+        CompletionStage<ComponentConnectionEntry> attach = directory.attach("cb1.x", "c1");
         waiting.forEach(
                 everywhere -> everywhere.completeExceptionally(new ClusterUnavailableException("lost the cluster")));
         assertUnavailable(bind);
@@ -194,12 +196,13 @@ final class FacadesTest {
     void entriesAboutNodesHaveTypedAnswers() {
         assertTrue(now(nodes.up(TestMachine.member(B, 2))).done());
         assertEquals(
-                NodeCommands.Verdict.ADDRESS_TAKEN,
+                MemberCommandSubmitter.Verdict.ADDRESS_TAKEN,
                 now(nodes.up(TestMachine.member(B, 1))).verdict());
-        assertEquals(NodeCommands.Verdict.NOTHING, now(nodes.lost(B, 77)).verdict());
-        assertEquals(NodeCommands.Verdict.DONE, now(nodes.gone(B)).verdict());
         assertEquals(
-                NodeCommands.Verdict.REMOVED,
+                MemberCommandSubmitter.Verdict.NOTHING, now(nodes.lost(B, 77)).verdict());
+        assertEquals(MemberCommandSubmitter.Verdict.DONE, now(nodes.gone(B)).verdict());
+        assertEquals(
+                MemberCommandSubmitter.Verdict.REMOVED,
                 now(nodes.up(TestMachine.member(B, 2))).verdict());
     }
 

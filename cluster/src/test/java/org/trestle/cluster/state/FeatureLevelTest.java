@@ -10,7 +10,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.state.Reply.Status;
+import org.trestle.cluster.state.StateMachineResult.Status;
 
 /** A new feature level applies only when the last member has it, and ends when one member is downgraded. */
 final class FeatureLevelTest {

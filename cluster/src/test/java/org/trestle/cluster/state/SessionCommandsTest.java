@@ -9,15 +9,15 @@ import static org.trestle.cluster.state.TestMachine.B;
 
 import java.util.List;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.api.Attachment;
 import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.state.Reply.Status;
+import org.trestle.cluster.state.StateMachineResult.Status;
 
 final class SessionCommandsTest {
     private final TestMachine machine = TestMachine.withTwoNodes();
-    private final SessionView sessions = machine.state.sessions();
+    private final SessionDirectoryState sessions = machine.state.sessions();
     private final EventRecorder journal = EventRecorder.of(machine.state);
 
     @Test
@@ -140,7 +140,7 @@ final class SessionCommandsTest {
 
     private List<String> connections() {
         return sessions.attachments("cb1.x").stream()
-                .map(Attachment::connection)
+                .map(ComponentConnectionEntry::connection)
                 .toList();
     }
 

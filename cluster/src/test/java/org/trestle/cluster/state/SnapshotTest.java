@@ -64,8 +64,8 @@ final class SnapshotTest {
         long index = 10;
         for (Command command : more) {
             index++;
-            Reply reply = one.apply(command);
-            assertEquals(reply, Reply.decode(other.apply(index, CommandCodec.encode(command))));
+            StateMachineResult reply = one.apply(command);
+            assertEquals(reply, StateMachineResult.decode(other.apply(index, CommandCodec.encode(command))));
         }
         assertEquals(one.state.digest(), other.digest());
     }

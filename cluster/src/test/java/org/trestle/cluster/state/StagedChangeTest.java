@@ -13,7 +13,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.TablesImage;
+import org.trestle.cluster.api.TablesSnapshot;
 import org.trestle.cluster.sim.LocalTables;
 
 final class StagedChangeTest {
@@ -62,7 +62,7 @@ final class StagedChangeTest {
     @Test
     void aStateImageIsImmutable() {
         tables.commit(put("alice", 3));
-        TablesImage image = tables.image();
+        TablesSnapshot image = tables.image();
         tables.commit(put("bob", 3));
         assertEquals(1, image.size("users"));
         assertNotNull(image.get("users", "alice"));

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.state.Reply.Status;
+import org.trestle.cluster.state.StateMachineResult.Status;
 
 /** Tests that sessions wait on the standby when their node is lost, and then move to another node. */
 final class StandbyTakeoverTest {
@@ -168,8 +168,8 @@ final class StandbyTakeoverTest {
 
     @Test
     void theNextMemberThatIsUpIsChosenAndKept() {
-        StandbySelector standbys =
-                new StandbySelector(machine.state, new StateTables(machine.state, () -> null, index -> null), () -> B);
+        StandbySelector standbys = new StandbySelector(
+                machine.state, new StateMachineTables(machine.state, () -> null, index -> null), () -> B);
         List<String> chosen = new java.util.ArrayList<>();
         standbys.onStandbyChange(standby ->
                 chosen.add(standby == null ? "nobody" : standby.node().toString()));

@@ -15,7 +15,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.Resource;
-import org.trestle.cluster.state.Reply.Status;
+import org.trestle.cluster.state.StateMachineResult.Status;
 
 /** The state does not grow beyond its members' memory limit, and admits every change that shrinks it. */
 final class StateBudgetTest {
@@ -29,7 +29,7 @@ final class StateBudgetTest {
         assertEquals(Status.APPLIED, machine.status(new Command.Write(java.util.Objects.requireNonNull(change))));
     }
 
-    private Reply put(String table, String key, int bytes) {
+    private StateMachineResult put(String table, String key, int bytes) {
         return machine.apply(
                 new Command.Write(Change.of().put(table, key, new byte[bytes]).build()));
     }
@@ -52,7 +52,7 @@ final class StateBudgetTest {
         }
         recordLimit(B, 20 << 20);
         assertEquals(20 << 20, machine.state.use().limit());
-        Reply full = put(MESSAGES, "another/1", BIG);
+        StateMachineResult full = put(MESSAGES, "another/1", BIG);
         assertEquals(Status.FULL, full.status());
         assertTrue(full.detail().startsWith("offline messages take 57 MiB of the 9 MiB"), full.detail());
         assertTrue(full.detail().contains("TRESTLE_JAVA_OPTS=-Xmx"), full.detail());
@@ -170,7 +170,7 @@ final class StateBudgetTest {
         recordLimit(B, 100 << 20);
         int kept = fill(MESSAGES, "greedy/%s");
         assertEquals(65, kept);
-        Reply full = put("of-account.rosters", "greedy", BIG);
+        StateMachineResult full = put("of-account.rosters", "greedy", BIG);
         assertEquals("the data stored for greedy would take more than 6 MiB", full.detail());
         assertEquals(Status.APPLIED, put(MESSAGES, "modest/1", BIG).status());
     }

@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.state.Reply.Status;
+import org.trestle.cluster.state.StateMachineResult.Status;
 
 final class TableCommandsTest {
     private final TestMachine machine = new TestMachine();
@@ -31,7 +31,7 @@ final class TableCommandsTest {
     void aChangeIsAppliedAsAWholeOrNotAtAll() {
         machine.put("a", "1");
         journal.take();
-        Reply refused = machine.apply(write(Change.of()
+        StateMachineResult refused = machine.apply(write(Change.of()
                 .put("users", "b", utf8("1"))
                 .put("users", "a", utf8("2"), Change.ABSENT)
                 .delete("users", "a")));

@@ -27,28 +27,28 @@ final class TestMachine {
         return machine;
     }
 
-    Reply apply(Command command) {
+    StateMachineResult apply(Command command) {
         index++;
-        return Reply.decode(state.apply(index, CommandCodec.encode(command)));
+        return StateMachineResult.decode(state.apply(index, CommandCodec.encode(command)));
     }
 
-    Reply.Status status(Command command) {
+    StateMachineResult.Status status(Command command) {
         return apply(command).status();
     }
 
-    Reply up(NodeId node, int host) {
+    StateMachineResult up(NodeId node, int host) {
         return apply(new Command.NodeUp(member(node, host)));
     }
 
-    Reply.Status bind(NodeId node, String resource, String session) {
+    StateMachineResult.Status bind(NodeId node, String resource, String session) {
         return status(new Command.Bind(node, state.epochs().epoch(node), "alice@x", resource, session, new byte[0]));
     }
 
-    Reply.Status attach(NodeId node, String connection) {
+    StateMachineResult.Status attach(NodeId node, String connection) {
         return status(new Command.Attach(node, state.epochs().epoch(node), "cb1.x", connection));
     }
 
-    Reply.Status put(String key, String value) {
+    StateMachineResult.Status put(String key, String value) {
         return status(
                 new Command.Write(Change.of().put("users", key, utf8(value)).build()));
     }

@@ -51,7 +51,7 @@ final class JoiningNodeTest {
     private final Mesh mesh = new Mesh();
     private final JoinClient client = new JoinClient(mesh.group, mesh.timers, TransportLimits.defaults());
     private final Policy policy = new Policy();
-    private final JoinTrust invited = new JoinTrust.Invited(mesh.ca.fingerprint());
+    private final JoinTlsAuthentication invited = new JoinTlsAuthentication.Invited(mesh.ca.fingerprint());
     private NettyTransport a;
 
     /** A policy that the test can change. */
@@ -91,7 +91,7 @@ final class JoiningNodeTest {
         mesh.close();
     }
 
-    private CompletionStage<byte[]> ask(JoinTrust trust, String subject, byte[] body) {
+    private CompletionStage<byte[]> ask(JoinTlsAuthentication trust, String subject, byte[] body) {
         return client.request(Mesh.address(a), trust, subject, binding -> body, LONG);
     }
 
@@ -118,7 +118,8 @@ final class JoiningNodeTest {
     @Test
     void sendsNoRequestToAClusterOtherThanTheInvitingOne() throws Exception {
         policy.open = true;
-        JoinTrust other = new JoinTrust.Invited(ClusterCa.create(Instant.now()).fingerprint());
+        JoinTlsAuthentication other = new JoinTlsAuthentication.Invited(
+                ClusterCa.create(Instant.now()).fingerprint());
         CompletableFuture<Void> asked = new CompletableFuture<>();
         PeerException why = failure(client.request(
                 Mesh.address(a),
@@ -137,8 +138,8 @@ final class JoiningNodeTest {
     /** {@code xmpp cluster status} lists the ports of clients. */
     @Test
     void reportsThatAPortIsForClients() throws Exception {
-        SSLContext clients =
-                PeerTls.context(UnusualCertificates.selfSigned("xmpp1.example.com"), PinnedTrust.of(any -> true));
+        SSLContext clients = PeerTls.context(
+                UnusualCertificates.selfSigned("xmpp1.example.com"), PinnedTrustManager.of(any -> true));
         try (ServerSocket port = clients.getServerSocketFactory().createServerSocket(0)) {
             CompletableFuture.runAsync(() -> {
                 try (SSLSocket guest = (SSLSocket) port.accept()) {
@@ -215,7 +216,7 @@ final class JoiningNodeTest {
         });
         InviteToken typed = InviteToken.parse(token.encode());
         NodeKey key = NodeKey.create(B);
-        JoinTrust trust = new JoinTrust.Invited(typed.caFingerprint());
+        JoinTlsAuthentication trust = new JoinTlsAuthentication.Invited(typed.caFingerprint());
         byte[] certificate = await(client.request(
                 Mesh.address(a), trust, "join", binding -> question(typed, key.request(), binding), LONG));
         NodeIdentity identity = key.certified(certificate, mesh.ca.certificatePem());
@@ -272,24 +273,27 @@ final class JoiningNodeTest {
             X509Certificate certificate = guest.certificate();
             return CompletableFuture.completedFuture(new byte[] {(byte) (certificate == null ? 0 : 1)});
         });
-        assertArrayEquals(new byte[] {1}, await(ask(new JoinTrust.Trusted(there, both::contains), "who", new byte[0])));
+        assertArrayEquals(
+                new byte[] {1},
+                await(ask(new JoinTlsAuthentication.Trusted(there, both::contains), "who", new byte[0])));
 
         PeerException notInTheirs =
-                failure(ask(new JoinTrust.Trusted(unauthenticated, both::contains), "who", new byte[0]));
+                failure(ask(new JoinTlsAuthentication.Trusted(unauthenticated, both::contains), "who", new byte[0]));
         assertTrue(notInTheirs.kind() == Kind.UNREACHABLE || notInTheirs.kind() == Kind.TIMEOUT);
         TrustBundle without = bundle(there, unauthenticated);
-        PeerException notInOurs = failure(ask(new JoinTrust.Trusted(there, without::contains), "who", new byte[0]));
+        PeerException notInOurs =
+                failure(ask(new JoinTlsAuthentication.Trusted(there, without::contains), "who", new byte[0]));
         assertTrue(notInOurs.getMessage().contains("not in the trust bundle"), notInOurs.getMessage());
         assertEquals(Kind.UNREACHABLE, failure(ask(invited, "who", new byte[0])).kind(), "no token, no certificate");
         policy.credential = null;
         assertEquals(
                 Kind.UNREACHABLE,
-                failure(ask(new JoinTrust.Trusted(there, both::contains), "who", new byte[0]))
+                failure(ask(new JoinTlsAuthentication.Trusted(there, both::contains), "who", new byte[0]))
                         .kind());
     }
 
-    private SSLSocket guestSocket(JoinKind kind) throws Exception {
-        SSLSocket socket = (SSLSocket) PeerTls.context(null, PinnedTrust.of(any -> true))
+    private SSLSocket guestSocket(JoinAuthenticationMethod kind) throws Exception {
+        SSLSocket socket = (SSLSocket) PeerTls.context(null, PinnedTrustManager.of(any -> true))
                 .getSocketFactory()
                 .createSocket("127.0.0.1", a.port());
         SSLParameters parameters = socket.getSSLParameters();
@@ -302,7 +306,7 @@ final class JoiningNodeTest {
     @Test
     void disconnectsAJoiningNodeWithoutACertificate() throws Exception {
         policy.credential = xmppCertificate();
-        try (SSLSocket socket = guestSocket(JoinKind.TRUSTED)) {
+        try (SSLSocket socket = guestSocket(JoinAuthenticationMethod.TRUSTED)) {
             assertThrows(IOException.class, () -> {
                 socket.getOutputStream().write(1);
                 assertEquals(-1, socket.getInputStream().read());
@@ -318,7 +322,7 @@ final class JoiningNodeTest {
             ByteBuf out = Unpooled.buffer();
             Frames.head(out, kind, "hello", 0, 2);
             out.writeByte(Frames.VERSION).writeByte(LinkRole.REQUESTS.code());
-            try (SSLSocket socket = guestSocket(JoinKind.INVITED)) {
+            try (SSLSocket socket = guestSocket(JoinAuthenticationMethod.INVITED)) {
                 socket.getOutputStream().write(ByteBufUtil.getBytes(out));
                 assertEquals(-1, socket.getInputStream().read(), kind.name());
             }
@@ -331,7 +335,7 @@ final class JoiningNodeTest {
         ByteBuf out = Unpooled.buffer();
         Frames.head(out, FrameKind.REQUEST, "twice", 1, 0);
         Frames.head(out, FrameKind.REQUEST, "twice", 2, 0);
-        try (SSLSocket socket = guestSocket(JoinKind.INVITED)) {
+        try (SSLSocket socket = guestSocket(JoinAuthenticationMethod.INVITED)) {
             socket.getOutputStream().write(ByteBufUtil.getBytes(out));
             assertEquals(-1, socket.getInputStream().read());
         }
@@ -343,11 +347,11 @@ final class JoiningNodeTest {
         policy.open = true;
         List<SSLSocket> present = new ArrayList<>();
         for (int i = 0; i < TransportLimits.defaults().joinConnections(); i++) {
-            SSLSocket guest = guestSocket(JoinKind.INVITED);
+            SSLSocket guest = guestSocket(JoinAuthenticationMethod.INVITED);
             guest.startHandshake();
             present.add(guest);
         }
-        try (SSLSocket oneMore = guestSocket(JoinKind.INVITED)) {
+        try (SSLSocket oneMore = guestSocket(JoinAuthenticationMethod.INVITED)) {
             assertThrows(IOException.class, oneMore::startHandshake);
         }
         for (SSLSocket guest : present) {
@@ -378,7 +382,7 @@ final class JoiningNodeTest {
         a = mesh.open(mesh.identity(A), time, TransportLimits.defaults());
         a.joinAdmission(policy);
         policy.open = true;
-        try (SSLSocket silent = guestSocket(JoinKind.INVITED)) {
+        try (SSLSocket silent = guestSocket(JoinAuthenticationMethod.INVITED)) {
             silent.startHandshake();
             time.advance(TransportLimits.defaults().joinTime());
             assertEquals(-1, silent.getInputStream().read());

@@ -57,7 +57,7 @@ final class Mesh implements AutoCloseable {
     }
 
     /** Opens a node that has a control plane, as the nodes of the distribution do. */
-    NettyTransport open(NodeId node, ControlThreads threads) throws Exception {
+    NettyTransport open(NodeId node, ControlPlaneEventLoops threads) throws Exception {
         return start(new NettyTransport(identity(node), group, threads, timers, TransportLimits.defaults(), meters()));
     }
 

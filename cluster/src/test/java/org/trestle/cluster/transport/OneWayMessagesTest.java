@@ -37,7 +37,7 @@ import org.trestle.cluster.time.SystemTimers;
 
 final class OneWayMessagesTest {
     private final Mesh mesh = new Mesh();
-    private final ControlThreads controlThreads = new ControlThreads(mesh.group);
+    private final ControlPlaneEventLoops controlThreads = new ControlPlaneEventLoops(mesh.group);
 
     @AfterEach
     void close() throws Exception {

@@ -47,7 +47,7 @@ final class UntrustedPeersTest {
     private static final KeyPurposeId CLIENT = KeyPurposeId.id_kp_clientAuth;
     private static final KeyPurposeId SERVER = KeyPurposeId.id_kp_serverAuth;
 
-    static final PinnedTrust ANYBODY = PinnedTrust.of(certificate -> true);
+    static final PinnedTrustManager ANYBODY = PinnedTrustManager.of(certificate -> true);
     private final Mesh mesh = new Mesh();
     private final AtomicInteger asked = new AtomicInteger();
     private NettyTransport a;
@@ -148,8 +148,8 @@ final class UntrustedPeersTest {
 
     @Test
     void doesNotAcceptTheCaCertificateAsANode() {
-        PeerTrust trust =
-                new PeerTrust(List.of(mesh.ca.certificate()), Instant::now, new ClockSkewDetector(words -> {}));
+        ClusterCaTrustManager trust = new ClusterCaTrustManager(
+                List.of(mesh.ca.certificate()), Instant::now, new ClockSkewDetector(words -> {}));
         assertThrows(CertificateException.class, () -> trust.node(mesh.ca.certificate(), false));
     }
 
@@ -172,7 +172,7 @@ final class UntrustedPeersTest {
 
     @Test
     void disconnectsJoiningNodesWithoutAnOpenInvitation() throws Exception {
-        for (JoinKind kind : JoinKind.values()) {
+        for (JoinAuthenticationMethod kind : JoinAuthenticationMethod.values()) {
             SSLSocket socket = client(null);
             var parameters = socket.getSSLParameters();
             parameters.setServerNames(List.of(new SNIHostName(kind.serverName())));

@@ -75,7 +75,7 @@ final class AccountData {
      */
     CompletionStage<Integer> sweep() {
         List<Row> orphans = new ArrayList<>();
-        if (tables.rows(TableAccounts.TABLE).isEmpty()) {
+        if (tables.rows(ReplicatedAccountStore.TABLE).isEmpty()) {
             // If the table of accounts is empty, the accounts may be stored elsewhere, so no row can be assumed to be
             // orphaned.
             return CompletableFuture.completedFuture(0);
@@ -83,7 +83,7 @@ final class AccountData {
         for (String table : tables.names()) {
             if (table.startsWith(Accounts.DATA_TABLE_PREFIX)) {
                 for (Row row : tables.rows(table)) {
-                    if (tables.get(TableAccounts.TABLE, account(row)) == null) {
+                    if (tables.get(ReplicatedAccountStore.TABLE, account(row)) == null) {
                         orphans.add(row);
                     }
                 }
@@ -100,7 +100,7 @@ final class AccountData {
         rows.stream()
                 .map(AccountData::account)
                 .distinct()
-                .forEach(jid -> change.delete(TableAccounts.TABLE, jid, Change.ABSENT));
+                .forEach(jid -> change.delete(ReplicatedAccountStore.TABLE, jid, Change.ABSENT));
         return tables.commit(change.build()).thenApply(outcome -> outcome.applied() ? rows.size() : 0);
     }
 

@@ -16,7 +16,7 @@ import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.auth.scram.ScramKeys;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterUnavailableException;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.StateFullException;
 import org.trestle.cluster.api.Tables;
@@ -30,7 +30,7 @@ final class AccountImport {
     private static final int MAX_ATTEMPTS = 3;
 
     private final Tables tables;
-    private final DeletedNames deletedNames;
+    private final DeletedAccountTombstones deletedNames;
     private final KeyDerivation derivation;
     private final ImportFile file;
     private final boolean passwords;
@@ -44,7 +44,7 @@ final class AccountImport {
     /** @param passwords whether existing accounts get the passwords from the file */
     AccountImport(
             Tables tables,
-            DeletedNames deletedNames,
+            DeletedAccountTombstones deletedNames,
             KeyDerivation derivation,
             ImportFile file,
             boolean passwords,
@@ -104,7 +104,7 @@ final class AccountImport {
     }
 
     private void derive(ImportFile.Entry account, Map<String, ScramKeys> keys) {
-        Row row = tables.get(TableAccounts.TABLE, account.jid());
+        Row row = tables.get(ReplicatedAccountStore.TABLE, account.jid());
         if (row == null
                 || (passwords
                         && new ExternalAccountStore(tables).activeLink(row.key()) == null
@@ -135,19 +135,19 @@ final class AccountImport {
         // attempt took effect although it was reported as failed.
         int before = 0;
         for (Map.Entry<String, ScramKeys> account : batch.keys().entrySet()) {
-            Row row = tables.get(TableAccounts.TABLE, account.getKey());
+            Row row = tables.get(ReplicatedAccountStore.TABLE, account.getKey());
             boolean admin = row != null && AccountRow.decode(row).admin();
             byte[] value = new AccountRow(admin, account.getValue()).encode();
             if (row == null) {
-                change.put(TableAccounts.TABLE, account.getKey(), value, Change.ABSENT);
-                DeletedNames.requireClean(change, account.getKey());
+                change.put(ReplicatedAccountStore.TABLE, account.getKey(), value, Change.ABSENT);
+                DeletedAccountTombstones.requireClean(change, account.getKey());
                 deleteLeftovers(change, account.getKey());
                 AlternatePasswordKeys.write(change, account.getKey(), account.getValue(), tables);
                 fresh++;
             } else if (Arrays.equals(row.value(), value)) {
                 before++;
             } else if (passwords) {
-                change.put(TableAccounts.TABLE, account.getKey(), value, row.version());
+                change.put(ReplicatedAccountStore.TABLE, account.getKey(), value, row.version());
                 AlternatePasswordKeys.write(change, account.getKey(), account.getValue(), tables);
                 changed++;
             }
@@ -166,7 +166,7 @@ final class AccountImport {
                     }
                     return attempt < MAX_ATTEMPTS ? commit(batch, attempt + 1) : tooBusy(outcome.conflict());
                 })
-                .exceptionallyCompose(failure -> attempt < MAX_ATTEMPTS && isTransient(Failures.cause(failure))
+                .exceptionallyCompose(failure -> attempt < MAX_ATTEMPTS && isTransient(FailureCauses.cause(failure))
                         ? commit(batch, attempt + 1)
                         : CompletableFuture.failedFuture(failure));
     }
@@ -208,7 +208,7 @@ final class AccountImport {
 
     /** Adds the import's progress to the failure's message if any accounts have already been imported. */
     private Throwable withProgress(Throwable failure) {
-        Throwable cause = Failures.cause(failure);
+        Throwable cause = FailureCauses.cause(failure);
         int done = added + updated + unchanged;
         boolean expected = cause instanceof ClusterUnavailableException || cause instanceof AccountException;
         return done == 0 || !expected

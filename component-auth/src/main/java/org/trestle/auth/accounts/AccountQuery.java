@@ -34,21 +34,21 @@ public record AccountQuery(String search, Kind kind, int offset, int limit) {
     Page run(Tables tables) {
         List<Account> page = new ArrayList<>();
         if (search.isEmpty() && kind == Kind.ALL) {
-            Iterator<Row> rows = tables.rowsFrom(TableAccounts.TABLE, offset);
+            Iterator<Row> rows = tables.rowsFrom(ReplicatedAccountStore.TABLE, offset);
             while (page.size() < limit && rows.hasNext()) {
                 page.add(account(tables, rows.next()));
             }
-            return new Page(page, offset, tables.size(TableAccounts.TABLE));
+            return new Page(page, offset, tables.size(ReplicatedAccountStore.TABLE));
         }
         // To find disabled accounts or guests, scan the status table instead of the accounts table. It is usually much
         // smaller, because ordinary enabled accounts have no status row.
         boolean byStatus = kind == Kind.DISABLED || kind == Kind.GUEST;
-        Iterator<Row> rows = tables.rowsFrom(byStatus ? AccountStatus.TABLE : TableAccounts.TABLE, 0);
+        Iterator<Row> rows = tables.rowsFrom(byStatus ? AccountStatus.TABLE : ReplicatedAccountStore.TABLE, 0);
         int total = 0;
         while (rows.hasNext()) {
             Row row = rows.next();
             if (row.key().contains(search) && hasKind(row)) {
-                Row account = byStatus ? tables.get(TableAccounts.TABLE, row.key()) : row;
+                Row account = byStatus ? tables.get(ReplicatedAccountStore.TABLE, row.key()) : row;
                 if (account != null && total++ >= offset && page.size() < limit) {
                     page.add(account(tables, account));
                 }

@@ -1,19 +1,19 @@
 package org.trestle.auth.accounts;
 
 import org.trestle.auth.scram.ScramKeys;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.UnreadableException;
+import org.trestle.cluster.api.UnreadableDataException;
+import org.trestle.cluster.api.VersionedEncoding;
 
 /** An account's row in the table {@code users}: one byte of flags, followed by the SCRAM keys. */
 record AccountRow(boolean admin, ScramKeys keys) {
-    private static final ByteFormat FORMAT = new ByteFormat(2);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(2);
 
     /**
      * The row format for an account that has no SCRAM key for some hash functions. Only members of feature level 5 can
      * read it.
      */
-    private static final ByteFormat SUBSET_FORMAT = new ByteFormat(3);
+    private static final VersionedEncoding SUBSET_FORMAT = new VersionedEncoding(3);
 
     private static final int ADMIN = 1;
 
@@ -45,7 +45,7 @@ record AccountRow(boolean admin, ScramKeys keys) {
                 }
                 return account;
             });
-        } catch (UnreadableException unreadable) {
+        } catch (UnreadableDataException unreadable) {
             throw new IllegalStateException(unreadable.about("account " + row.key()), unreadable);
         }
     }

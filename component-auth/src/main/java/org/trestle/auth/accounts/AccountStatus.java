@@ -2,9 +2,9 @@ package org.trestle.auth.accounts;
 
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.UnreadableException;
+import org.trestle.cluster.api.UnreadableDataException;
+import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * The status that determines whether an account may log in.
@@ -26,7 +26,7 @@ public record AccountStatus(boolean disabled, @Nullable Instant expiry, boolean 
     /** The key is the bare JID. A missing row means {@link #DEFAULT}. */
     static final String TABLE = Accounts.DATA_TABLE_PREFIX + "standing";
 
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
     private static final int DISABLED = 1;
     private static final int EXPIRES = 2;
     private static final int SUSPENDED = 4;
@@ -74,7 +74,7 @@ public record AccountStatus(boolean disabled, @Nullable Instant expiry, boolean 
                 }
                 return new AccountStatus((flags & DISABLED) != 0, expiry, (flags & SUSPENDED) != 0);
             });
-        } catch (UnreadableException unreadable) {
+        } catch (UnreadableDataException unreadable) {
             return new AccountStatus(true, null);
         }
     }

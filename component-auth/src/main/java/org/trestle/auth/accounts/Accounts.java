@@ -65,7 +65,7 @@ public interface Accounts {
     /** Returns whether this bare JID belongs to an anonymous user, for whom nothing is stored. */
     default boolean isAnonymous(String jid) {
         int at = jid.indexOf('@');
-        return at > 0 && AnonymousNames.matchesFormat(jid.substring(0, at)) && !exists(jid);
+        return at > 0 && AnonymousUsernames.matchesFormat(jid.substring(0, at)) && !exists(jid);
     }
 
     /** Returns whether this bare JID belongs to an anonymous user or a guest. Neither may store anything on the server. */
@@ -95,7 +95,7 @@ public interface Accounts {
      * Returns the operations that import and export account credentials for a migration between servers.
      * {@code featureLevel} supplies the cluster's current feature level.
      */
-    AccountTransfer transfer(IntSupplier featureLevel);
+    AccountImportExport transfer(IntSupplier featureLevel);
 
     /** Returns what {@link #importAll} would do with each row, and changes nothing. */
     ImportPreview previewImport(byte[] file, boolean passwords) throws AccountException;

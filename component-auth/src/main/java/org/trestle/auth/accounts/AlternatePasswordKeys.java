@@ -2,11 +2,11 @@ package org.trestle.auth.accounts;
 
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.scram.ScramKeys;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.UnreadableException;
+import org.trestle.cluster.api.UnreadableDataException;
+import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * Stores a second set of SCRAM keys ({@link ScramKeys#alternate}) for the few passwords that clients normalize in two
@@ -18,7 +18,7 @@ final class AlternatePasswordKeys {
     /** Maps a bare JID to the alternate keys. */
     static final String TABLE = Accounts.DATA_TABLE_PREFIX + "other-form";
 
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     private AlternatePasswordKeys() {}
 
@@ -47,7 +47,7 @@ final class AlternatePasswordKeys {
     private static @Nullable ScramKeys decode(byte[] value) {
         try {
             return FORMAT.read(value, ScramKeys::decode);
-        } catch (UnreadableException damaged) {
+        } catch (UnreadableDataException damaged) {
             return null; // Ignore the damaged row, because the account's primary keys are still valid.
         }
     }

@@ -100,7 +100,7 @@ public final class ExpiringAccounts implements AutoCloseable {
                 break;
             }
             List<Row> more = new ArrayList<>(rows);
-            Row account = tables.get(TableAccounts.TABLE, entry.jid);
+            Row account = tables.get(ReplicatedAccountStore.TABLE, entry.jid);
             if (account != null) {
                 more.add(account);
             }
@@ -121,7 +121,7 @@ public final class ExpiringAccounts implements AutoCloseable {
         // The deletion is conditional on the status that was read, so a guest whose expiry was just extended survives.
         rows.forEach(row -> change.delete(
                 row.table(), row.key(), row.table().equals(AccountStatus.TABLE) ? row.version() : Change.ANY));
-        return DeletedNames.commitDeletion(tables, change.build(), accounts)
+        return DeletedAccountTombstones.commitDeletion(tables, change.build(), accounts)
                 .thenCompose(
                         outcome -> outcome.applied() ? remove(now, count) : CompletableFuture.completedFuture(before));
     }

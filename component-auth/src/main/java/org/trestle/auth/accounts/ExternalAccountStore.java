@@ -5,11 +5,11 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.fast.FastTokenStore;
 import org.trestle.auth.scram.ScramKeys;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.UnreadableException;
+import org.trestle.cluster.api.UnreadableDataException;
+import org.trestle.cluster.api.VersionedEncoding;
 
 /** Records which accounts belong to entries of an external directory, which then checks their passwords. Thread-safe. */
 public final class ExternalAccountStore {
@@ -17,7 +17,7 @@ public final class ExternalAccountStore {
     public static final String SOURCES = "ldap-sources";
 
     private static final String LINKS = Accounts.DATA_TABLE_PREFIX + "ldap-entry";
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     /**
      * The tie between an account and a directory entry.
@@ -79,7 +79,7 @@ public final class ExternalAccountStore {
 
     /** Reads an account. Returns null if it does not exist. */
     public @Nullable AccountState read(String jid) {
-        Row account = tables.get(TableAccounts.TABLE, jid);
+        Row account = tables.get(ReplicatedAccountStore.TABLE, jid);
         if (account == null) {
             return null;
         }
@@ -113,7 +113,11 @@ public final class ExternalAccountStore {
         String jid = state.jid();
         if (state.link() == null || state.hasKeys()) {
             AccountRow row = new AccountRow(AccountRow.decode(state.account()).admin(), ScramKeys.NONE);
-            change.put(TableAccounts.TABLE, jid, row.encode(), state.account().version());
+            change.put(
+                    ReplicatedAccountStore.TABLE,
+                    jid,
+                    row.encode(),
+                    state.account().version());
             AlternatePasswordKeys.write(change, jid, ScramKeys.NONE, tables);
         }
         change.put(
@@ -158,7 +162,7 @@ public final class ExternalAccountStore {
     private static Link decode(Row row) {
         try {
             return FORMAT.read(row.value(), in -> new Link(in.readUTF(), in.readUTF()));
-        } catch (UnreadableException unreadable) {
+        } catch (UnreadableDataException unreadable) {
             throw new IllegalStateException(unreadable.about("the directory link of " + row.key()), unreadable);
         }
     }

@@ -16,7 +16,7 @@ import org.trestle.auth.csv.CsvRow;
 import org.trestle.auth.csv.CsvTable;
 import org.trestle.auth.csv.PasswordFieldCheck;
 import org.trestle.auth.csv.TextDecoder;
-import org.trestle.auth.prep.Prepared;
+import org.trestle.auth.prep.CredentialNormalizer;
 
 /**
  * The accounts and the invalid lines in a CSV file of addresses and passwords. Error messages never quote a line,
@@ -175,7 +175,7 @@ record ImportFile(AccountColumns columns, List<Entry> entries, List<LineError> i
         if (problem != null) {
             throw new IllegalArgumentException(problem);
         }
-        return new Entry(row.line(), jid, Prepared.password(password));
+        return new Entry(row.line(), jid, CredentialNormalizer.password(password));
     }
 
     private static boolean isServed(String field, ServedDomains domains) {
@@ -186,7 +186,7 @@ record ImportFile(AccountColumns columns, List<Entry> entries, List<LineError> i
     private static @Nullable String jid(String field) {
         String address = TextDecoder.trim(field);
         try {
-            return CsvTable.isAddress(address) ? Prepared.bareJid(address) : null;
+            return CsvTable.isAddress(address) ? CredentialNormalizer.bareJid(address) : null;
         } catch (IllegalArgumentException notValid) {
             return null;
         }

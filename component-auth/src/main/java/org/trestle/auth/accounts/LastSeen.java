@@ -2,11 +2,11 @@ package org.trestle.auth.accounts;
 
 import java.time.Instant;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.UnreadableException;
+import org.trestle.cluster.api.UnreadableDataException;
+import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * An account's last login and logout, as recorded in the cluster. The last few seconds are lost if a node fails.
@@ -20,7 +20,7 @@ public record LastSeen(@Nullable Instant login, @Nullable Instant logout) {
     public static final LastSeen NEVER = new LastSeen(null, null);
 
     private static final String TABLE = Accounts.DATA_TABLE_PREFIX + "last-seen";
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
     private static final long UNKNOWN = Long.MIN_VALUE;
 
     /** Returns the record of this bare JID. */
@@ -31,7 +31,7 @@ public record LastSeen(@Nullable Instant login, @Nullable Instant logout) {
         }
         try {
             return FORMAT.read(row.value(), in -> new LastSeen(moment(in.readLong()), moment(in.readLong())));
-        } catch (UnreadableException unknown) {
+        } catch (UnreadableDataException unknown) {
             return NEVER;
         }
     }

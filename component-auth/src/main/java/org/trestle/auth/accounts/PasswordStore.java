@@ -11,12 +11,12 @@ import org.trestle.auth.scram.ScramKey;
 import org.trestle.auth.scram.ScramKeys;
 
 /** The credentials of all accounts: of users by bare JID, and of management accounts by name. */
-public record PasswordStore(Credentials users, Credentials operators, ExternalPasswords external)
+public record PasswordStore(Credentials users, Credentials operators, ExternalPasswordVerifier external)
         implements Credentials {
 
     /** Creates a store without external account sources. */
     public PasswordStore(Credentials users, Credentials operators) {
-        this(users, operators, ExternalPasswords.NONE);
+        this(users, operators, ExternalPasswordVerifier.NONE);
     }
 
     private Credentials of(String account) {

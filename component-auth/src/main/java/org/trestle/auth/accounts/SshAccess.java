@@ -3,17 +3,17 @@ package org.trestle.auth.accounts;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.UnreadableException;
+import org.trestle.cluster.api.UnreadableDataException;
+import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * Stores which management accounts may log in over SSH, and their public keys. An account has SSH access if it has a
  * row in this table. New accounts get a row. Accounts from releases without SSH support have none, because their
- * creator did not intend SSH access. The row's key is the name as {@link Operators} stores it, and its value is the
+ * creator did not intend SSH access. The row's key is the name as {@link OperatorAccountStore} stores it, and its value is the
  * public keys in {@code authorized_keys} format. Thread-safe.
  */
 public final class SshAccess {
@@ -22,7 +22,7 @@ public final class SshAccess {
     /** Maximum number of keys per account. */
     public static final int MAX_KEYS = 20;
 
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
     static final byte[] NO_KEYS = encode(List.of());
 
     private final Tables tables;
@@ -65,7 +65,7 @@ public final class SshAccess {
                 }
                 return List.copyOf(keys);
             });
-        } catch (UnreadableException damaged) {
+        } catch (UnreadableDataException damaged) {
             return List.of(); // If the row is unreadable, no public key may log in.
         }
     }

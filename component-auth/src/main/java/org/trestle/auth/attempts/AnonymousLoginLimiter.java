@@ -58,7 +58,7 @@ public final class AnonymousLoginLimiter {
      */
     public boolean tryAcquire(@Nullable InetAddress peer, @Nullable String edge) {
         long now = nanoTime.getAsLong();
-        String address = AddressKey.of(peer, edge);
+        String address = IpRateLimitKey.of(peer, edge);
         if (!addresses.add(address, limits.perAddress().failures(), now)) {
             refusedAddresses.increment();
             return false;

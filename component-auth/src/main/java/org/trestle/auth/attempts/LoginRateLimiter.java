@@ -57,7 +57,7 @@ public final class LoginRateLimiter {
      * direct connection.
      */
     public Attempt begin(@Nullable InetAddress peer, @Nullable String edge) {
-        return new Attempt(AddressKey.of(peer, edge), edge);
+        return new Attempt(IpRateLimitKey.of(peer, edge), edge);
     }
 
     /** Returns the number of attempts refused because of too many failures from their address. */

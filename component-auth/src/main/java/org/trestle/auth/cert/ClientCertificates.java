@@ -21,7 +21,7 @@ import javax.naming.InvalidNameException;
 import javax.naming.ldap.LdapName;
 import javax.naming.ldap.Rdn;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.prep.Prepared;
+import org.trestle.auth.prep.CredentialNormalizer;
 
 /**
  * Validates client certificates for login (XEP-0178). A certificate must chain to one of the configured CAs. Revocation
@@ -39,11 +39,12 @@ public final class ClientCertificates {
     private static final int DNS = 2;
 
     private final Set<TrustAnchor> anchors;
-    private final List<NameSource> names;
+    private final List<CertificateJidField> names;
     private final Supplier<Instant> clock;
 
     /** @param names the fields to search for JIDs; only the first one that a certificate has is used */
-    public ClientCertificates(List<X509Certificate> authorities, List<NameSource> names, Supplier<Instant> clock) {
+    public ClientCertificates(
+            List<X509Certificate> authorities, List<CertificateJidField> names, Supplier<Instant> clock) {
         this.anchors = authorities.stream()
                 .map(authority -> new TrustAnchor(authority, null))
                 .collect(Collectors.toUnmodifiableSet());
@@ -64,7 +65,7 @@ public final class ClientCertificates {
                 || path(chain).isEmpty()) {
             return List.of();
         }
-        for (NameSource source : names) {
+        for (CertificateJidField source : names) {
             List<String> found = named(chain.get(0), source, domain);
             if (!found.isEmpty()) {
                 return found.stream()
@@ -115,7 +116,7 @@ public final class ClientCertificates {
         }
     }
 
-    private static List<String> named(X509Certificate certificate, NameSource source, String domain) {
+    private static List<String> named(X509Certificate certificate, CertificateJidField source, String domain) {
         return switch (source) {
             case XMPP_ADDR -> alternatives(certificate, OTHER_NAME);
             case EMAIL -> alternatives(certificate, EMAIL);
@@ -162,7 +163,7 @@ public final class ClientCertificates {
 
     private static @Nullable String jid(String text) {
         try {
-            return Prepared.bareJid(text);
+            return CredentialNormalizer.bareJid(text);
         } catch (IllegalArgumentException notAJid) {
             return null;
         }

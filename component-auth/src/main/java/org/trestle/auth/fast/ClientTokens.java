@@ -6,9 +6,9 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.UnreadableException;
+import org.trestle.cluster.api.UnreadableDataException;
+import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * The two FAST token slots of one client installation (XEP-0484 5.1).
@@ -25,7 +25,7 @@ public record ClientTokens(
         @Nullable FastToken current,
         @Nullable FastToken next,
         long version) {
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     /** Returns the tokens, newest first. */
     public List<FastToken> tokens() {
@@ -59,7 +59,7 @@ public record ClientTokens(
                             in.readBoolean() ? FastToken.decode(in) : null,
                             in.readBoolean() ? FastToken.decode(in) : null,
                             row.version()));
-        } catch (UnreadableException unreadable) {
+        } catch (UnreadableDataException unreadable) {
             return new ClientTokens(client, "", null, null, row.version());
         }
     }

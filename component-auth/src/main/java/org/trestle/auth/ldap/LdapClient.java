@@ -70,7 +70,7 @@ public final class LdapClient {
             }
             this.tls = socketFactory(settings.get(LdapOption.CA));
         } catch (IllegalArgumentException invalid) {
-            throw new LdapFailure(LdapStep.SETTINGS, String.valueOf(invalid.getMessage()));
+            throw new LdapFailure(LdapLoginStep.SETTINGS, String.valueOf(invalid.getMessage()));
         }
     }
 
@@ -123,9 +123,9 @@ public final class LdapClient {
     }
 
     /** Runs an operation on the first server on which it succeeds. If it fails on all, the failure names each cause. */
-    public <T> T call(LdapStep.Trace trace, Operation<T> operation) throws LdapFailure {
+    public <T> T call(LdapLoginStep.Trace trace, Operation<T> operation) throws LdapFailure {
         List<String> causes = new ArrayList<>();
-        LdapStep furthest = LdapStep.CONNECT;
+        LdapLoginStep furthest = LdapLoginStep.CONNECT;
         int first = preferred;
         for (int i = 0; i < servers.size(); i++) {
             int index = (first + i) % servers.size();
@@ -148,7 +148,7 @@ public final class LdapClient {
         List<String> causes = new ArrayList<>();
         for (LDAPURL server : servers) {
             try {
-                connect(server, LdapStep.Trace.NONE).close();
+                connect(server, LdapLoginStep.Trace.NONE).close();
             } catch (LdapFailure failure) {
                 causes.add(name(server) + ": " + failure.description());
             }
@@ -162,7 +162,7 @@ public final class LdapClient {
                 + server.getPort();
     }
 
-    private LDAPConnection connect(LDAPURL server, LdapStep.Trace trace) throws LdapFailure {
+    private LDAPConnection connect(LDAPURL server, LdapLoginStep.Trace trace) throws LdapFailure {
         LDAPConnectionOptions options = new LDAPConnectionOptions();
         options.setConnectTimeoutMillis(CONNECT_TIMEOUT_MILLIS);
         options.setResponseTimeoutMillis(RESPONSE_TIMEOUT_MILLIS);
@@ -171,12 +171,12 @@ public final class LdapClient {
         options.setSSLSocketVerifier(new HostNameSSLSocketVerifier(true));
         boolean direct = server.getScheme().equals("ldaps");
         LDAPConnection connection = direct ? new LDAPConnection(tls, options) : new LDAPConnection(options);
-        LdapStep step = LdapStep.CONNECT;
+        LdapLoginStep step = LdapLoginStep.CONNECT;
         String bindDn = settings.get(LdapOption.BIND_DN);
         try {
             connection.connect(server.getHost(), server.getPort());
             trace.record(step, true, name(server));
-            step = LdapStep.TLS;
+            step = LdapLoginStep.TLS;
             if (useTls && !direct) {
                 ResultCode result = connection
                         .processExtendedOperation(new StartTLSExtendedRequest(tls))
@@ -186,7 +186,7 @@ public final class LdapClient {
                 }
             }
             trace.record(step, true, useTls ? "the certificate is trusted" : "not used (--tls off)");
-            step = LdapStep.SERVICE_BIND;
+            step = LdapLoginStep.SERVICE_BIND;
             connection.bind(bindDn == null ? "" : bindDn, bindDn == null ? "" : settings.get(LdapOption.PASSWORD, ""));
             trace.record(step, true, bindDn == null ? "anonymous" : bindDn);
             return connection;
@@ -196,24 +196,28 @@ public final class LdapClient {
         }
     }
 
-    private static LdapFailure explain(LdapStep step, LDAPException failure) {
+    private static LdapFailure explain(LdapLoginStep step, LDAPException failure) {
         // With ldaps, the LDAP library reports a failed TLS handshake as a general connect error. Certificate problems
         // can therefore be recognized only by the message text.
         String message = String.valueOf(failure.getMessage());
         if (message.contains("Hostname verification failed")) {
             return new LdapFailure(
-                    LdapStep.TLS, "the certificate is not issued for this host name; use one of its names in --url");
+                    LdapLoginStep.TLS,
+                    "the certificate is not issued for this host name; use one of its names in --url");
         }
         if (message.contains("PKIX path")) {
-            return new LdapFailure(LdapStep.TLS, "the certificate is not trusted (--ca-file names its CA)", failure);
-        }
-        if (step == LdapStep.TLS || message.contains("SSL")) {
             return new LdapFailure(
-                    LdapStep.TLS, step == LdapStep.TLS ? "StartTLS failed" : "the TLS handshake failed", failure);
+                    LdapLoginStep.TLS, "the certificate is not trusted (--ca-file names its CA)", failure);
+        }
+        if (step == LdapLoginStep.TLS || message.contains("SSL")) {
+            return new LdapFailure(
+                    LdapLoginStep.TLS,
+                    step == LdapLoginStep.TLS ? "StartTLS failed" : "the TLS handshake failed",
+                    failure);
         }
         return new LdapFailure(
                 step,
-                step == LdapStep.CONNECT
+                step == LdapLoginStep.CONNECT
                         ? "cannot connect"
                         : "the bind of the service account (--bind-dn, --password-file) failed",
                 failure);

@@ -9,19 +9,19 @@ public final class LdapFailure extends Exception {
     private static final long serialVersionUID = 1L;
     private static final int MAX_DETAIL_CHARS = 300;
 
-    private final LdapStep step;
+    private final LdapLoginStep step;
 
-    LdapFailure(LdapStep step, String message) {
+    LdapFailure(LdapLoginStep step, String message) {
         super(message);
         this.step = step;
     }
 
     /** Creates a failure from what was attempted and the library's exception. */
-    LdapFailure(LdapStep step, String attempt, LDAPException cause) {
+    LdapFailure(LdapLoginStep step, String attempt, LDAPException cause) {
         this(step, attempt + ": " + describe(cause));
     }
 
-    public LdapStep step() {
+    public LdapLoginStep step() {
         return step;
     }
 

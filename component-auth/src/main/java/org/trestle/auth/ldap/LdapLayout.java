@@ -8,7 +8,7 @@ import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.prep.Prepared;
+import org.trestle.auth.prep.CredentialNormalizer;
 
 /**
  * Where and how users and groups are found in a directory.
@@ -108,9 +108,9 @@ record LdapLayout(
     String localPart(String value) {
         try {
             if (value.indexOf('@') < 0) {
-                return Prepared.username(value);
+                return CredentialNormalizer.username(value);
             }
-            String jid = Prepared.bareJid(value);
+            String jid = CredentialNormalizer.bareJid(value);
             return jid.endsWith("@" + domain) ? jid.substring(0, jid.indexOf('@')) : null;
         } catch (IllegalArgumentException invalid) {
             return null;

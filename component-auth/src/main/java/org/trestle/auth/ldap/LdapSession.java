@@ -52,11 +52,11 @@ public final class LdapSession {
     public record Login(@Nullable LdapUser user, @Nullable LoginRefusal refusal) {}
 
     /** Finds a user and binds with the password. The connection must not be used for searches afterwards. */
-    public Login logIn(String name, String password, LdapStep.Trace trace) throws LdapFailure {
+    public Login logIn(String name, String password, LdapLoginStep.Trace trace) throws LdapFailure {
         List<LdapUser> found = find(name);
         if (found.size() != 1) {
             trace.record(
-                    LdapStep.SEARCH,
+                    LdapLoginStep.SEARCH,
                     false,
                     (found.isEmpty() ? "no entry" : found.size() + " entries") + " below " + layout.base()
                             + (found.isEmpty() ? " matches " : " match ") + layout.named(List.of(name)));
@@ -65,20 +65,20 @@ public final class LdapSession {
         LdapUser user = found.get(0);
         if (user.entryId().isEmpty()) {
             throw new LdapFailure(
-                    LdapStep.SEARCH,
+                    LdapLoginStep.SEARCH,
                     "the service account cannot read " + layout.schema().idAttribute
                             + " of the entry; check --type and the access rules");
         }
-        trace.record(LdapStep.SEARCH, true, user.dn());
+        trace.record(LdapLoginStep.SEARCH, true, user.dn());
         trace.record(
-                LdapStep.ENABLED,
+                LdapLoginStep.ENABLED,
                 user.disabledBy() == null,
                 user.disabledBy() == null
                         ? "the entry is not disabled"
                         : "the entry is disabled by its attribute " + user.disabledBy());
         if (layout.requiredGroup() != null) {
             trace.record(
-                    LdapStep.GROUP,
+                    LdapLoginStep.GROUP,
                     user.permitted(),
                     (user.permitted() ? "a member of " : "not a member of ") + layout.requiredGroup());
         }
@@ -87,16 +87,16 @@ public final class LdapSession {
         return new Login(user, refusal != null || user.mayLogIn() ? refusal : LoginRefusal.DISABLED);
     }
 
-    private @Nullable LoginRefusal bind(LdapUser user, String password, LdapStep.Trace trace) throws LdapFailure {
+    private @Nullable LoginRefusal bind(LdapUser user, String password, LdapLoginStep.Trace trace) throws LdapFailure {
         if (password.isEmpty()) {
             // Refuse an empty password without trying it, because many servers accept it as an anonymous bind (RFC 4513
             // 5.1.2).
-            trace.record(LdapStep.PASSWORD, false, "the password is empty");
+            trace.record(LdapLoginStep.PASSWORD, false, "the password is empty");
             return LoginRefusal.WRONG_PASSWORD;
         }
         try {
             connection.bind(user.dn(), password);
-            trace.record(LdapStep.PASSWORD, true, "the directory accepts the password");
+            trace.record(LdapLoginStep.PASSWORD, true, "the directory accepts the password");
             return null;
         } catch (LDAPException failure) {
             if (!Set.of(
@@ -105,9 +105,10 @@ public final class LdapSession {
                             ResultCode.CONSTRAINT_VIOLATION,
                             ResultCode.UNWILLING_TO_PERFORM)
                     .contains(failure.getResultCode())) {
-                throw new LdapFailure(LdapStep.PASSWORD, "the user's bind failed", failure);
+                throw new LdapFailure(LdapLoginStep.PASSWORD, "the user's bind failed", failure);
             }
-            trace.record(LdapStep.PASSWORD, false, "the directory refuses the bind: " + LdapFailure.describe(failure));
+            trace.record(
+                    LdapLoginStep.PASSWORD, false, "the directory refuses the bind: " + LdapFailure.describe(failure));
             // Active Directory reports a disabled or expired account or password with a code in the diagnostic message.
             // It sends these codes only if the password is correct, so the reason may be revealed.
             String diagnostic = String.valueOf(failure.getDiagnosticMessage());
@@ -133,7 +134,7 @@ public final class LdapSession {
      * also looked up directly. A known name is therefore missing from the result only if the directory really has no
      * such user.
      */
-    public LdapListing list(Collection<String> known) throws LdapFailure {
+    public LdapUserListing list(Collection<String> known) throws LdapFailure {
         Map<String, List<LdapUser>> users = new TreeMap<>();
         boolean complete = searchUsers(layout.allUsers(), users);
         if (complete) {
@@ -149,12 +150,12 @@ public final class LdapSession {
             requireComplete(searchUsers(filter, more));
             withPermissions(more, filter).forEach(users::putIfAbsent);
         }
-        return new LdapListing(users, complete);
+        return new LdapUserListing(users, complete);
     }
 
     private boolean searchUsers(Filter filter, Map<String, List<LdapUser>> users) throws LdapFailure {
         return search(
-                LdapStep.SEARCH,
+                LdapLoginStep.SEARCH,
                 layout.base(),
                 filter,
                 entry -> {
@@ -200,7 +201,7 @@ public final class LdapSession {
             namesByKey.put(user.name(), List.of(user.name()));
         }
         List<SearchResultEntry> entries = new ArrayList<>();
-        requireComplete(search(LdapStep.GROUP, layout.groupBase(), filter, entries::add, "cn"));
+        requireComplete(search(LdapLoginStep.GROUP, layout.groupBase(), filter, entries::add, "cn"));
         for (SearchResultEntry entry : entries) {
             String name = LdapSchema.text(entry, "cn");
             if (!name.isEmpty()) {
@@ -216,17 +217,18 @@ public final class LdapSession {
     private Set<String> members(String group, Filter scope) throws LdapFailure {
         boolean nested = layout.schema() == LdapSchema.ACTIVE_DIRECTORY;
         SearchResultEntry entry = nested
-                ? read(LdapStep.GROUP, group, "cn")
-                : read(LdapStep.GROUP, group, "member", "uniqueMember", "memberUid");
+                ? read(LdapLoginStep.GROUP, group, "cn")
+                : read(LdapLoginStep.GROUP, group, "member", "uniqueMember", "memberUid");
         if (entry == null) {
             throw new LdapFailure(
-                    LdapStep.GROUP, "the group " + group + " does not exist, or the service account cannot read it");
+                    LdapLoginStep.GROUP,
+                    "the group " + group + " does not exist, or the service account cannot read it");
         }
         Set<String> members = new HashSet<>();
         if (nested) {
             Filter inGroup = Filter.createExtensibleMatchFilter("memberOf", IN_CHAIN, false, group);
             requireComplete(search(
-                    LdapStep.GROUP,
+                    LdapLoginStep.GROUP,
                     layout.base(),
                     Filter.createANDFilter(scope, inGroup),
                     user -> members.add(normalized(user.getDN())),
@@ -248,8 +250,8 @@ public final class LdapSession {
 
     /** Reads a user's names and photo. Returns null if the entry no longer exists. */
     public @Nullable LdapProfile profile(LdapUser user) throws LdapFailure {
-        SearchResultEntry entry =
-                read(LdapStep.SEARCH, user.dn(), "displayName", "cn", "givenName", "sn", "thumbnailPhoto", "jpegPhoto");
+        SearchResultEntry entry = read(
+                LdapLoginStep.SEARCH, user.dn(), "displayName", "cn", "givenName", "sn", "thumbnailPhoto", "jpegPhoto");
         if (entry == null) {
             return null;
         }
@@ -262,7 +264,7 @@ public final class LdapSession {
                 photo == null ? new byte[0] : photo);
     }
 
-    private @Nullable SearchResultEntry read(LdapStep step, String dn, String... attributes) throws LdapFailure {
+    private @Nullable SearchResultEntry read(LdapLoginStep step, String dn, String... attributes) throws LdapFailure {
         try {
             return connection.getEntry(dn, attributes);
         } catch (LDAPException failure) {
@@ -272,7 +274,7 @@ public final class LdapSession {
 
     /** Searches page by page (RFC 2696). Returns false if a size limit has truncated the result. */
     private boolean search(
-            LdapStep step, String base, Filter filter, Consumer<SearchResultEntry> entries, String... attributes)
+            LdapLoginStep step, String base, Filter filter, Consumer<SearchResultEntry> entries, String... attributes)
             throws LdapFailure {
         SearchRequest request = new SearchRequest(base, SearchScope.SUB, filter, attributes);
         ASN1OctetString cookie = null;
@@ -301,7 +303,7 @@ public final class LdapSession {
     private static void requireComplete(boolean complete) throws LdapFailure {
         if (!complete) {
             throw new LdapFailure(
-                    LdapStep.SEARCH,
+                    LdapLoginStep.SEARCH,
                     "a search exceeded the server's size limit; raise that limit for the service account");
         }
     }

@@ -8,16 +8,16 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.ExternalAccountStore;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.UnreadableException;
+import org.trestle.cluster.api.UnreadableDataException;
+import org.trestle.cluster.api.VersionedEncoding;
 
 /** Stores the settings of the directories in a replicated table, one row per domain. Thread-safe. */
 public final class LdapSettingsStore {
     private static final String TABLE = ExternalAccountStore.SOURCES;
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     private final Tables tables;
 
@@ -49,7 +49,7 @@ public final class LdapSettingsStore {
             out.writeByte(settings.values().size());
             for (Map.Entry<LdapOption, String> entry : new TreeMap<>(settings.values()).entrySet()) {
                 out.writeUTF(entry.getKey().name());
-                ByteFormat.bytes(out, entry.getValue().getBytes(StandardCharsets.UTF_8));
+                VersionedEncoding.bytes(out, entry.getValue().getBytes(StandardCharsets.UTF_8));
             }
         });
         return tables.commit(Change.of().put(TABLE, settings.domain(), value).build());
@@ -66,11 +66,12 @@ public final class LdapSettingsStore {
                 Map<LdapOption, String> values = new EnumMap<>(LdapOption.class);
                 for (int left = in.readUnsignedByte(); left > 0; left--) {
                     values.put(
-                            LdapOption.valueOf(in.readUTF()), new String(ByteFormat.bytes(in), StandardCharsets.UTF_8));
+                            LdapOption.valueOf(in.readUTF()),
+                            new String(VersionedEncoding.bytes(in), StandardCharsets.UTF_8));
                 }
                 return new LdapSettings(row.key(), values);
             });
-        } catch (UnreadableException unreadable) {
+        } catch (UnreadableDataException unreadable) {
             return new LdapSettings(row.key(), Map.of());
         }
     }

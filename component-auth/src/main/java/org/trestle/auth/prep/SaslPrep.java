@@ -15,7 +15,7 @@ public final class SaslPrep {
     private SaslPrep() {}
 
     /**
-     * Returns the SASLprep form of a password that {@link Prepared#password} has prepared. It is usually the same text.
+     * Returns the SASLprep form of a password that {@link CredentialNormalizer#password} has prepared. It is usually the same text.
      */
     public static String of(String password) {
         if (password.chars().allMatch(character -> character < 0x80)) {

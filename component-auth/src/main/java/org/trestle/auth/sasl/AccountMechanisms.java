@@ -13,7 +13,7 @@ import org.trestle.auth.cert.ClientCertificates;
 import org.trestle.auth.fast.FastTokenStore;
 import org.trestle.auth.keys.ClusterKey;
 import org.trestle.auth.scram.Credentials;
-import org.trestle.auth.scram.Decoys;
+import org.trestle.auth.scram.DecoyScramKeys;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.auth.scram.PasswordCheck;
 import org.trestle.auth.scram.ScramHash;
@@ -54,7 +54,7 @@ public final class AccountMechanisms implements SaslMechanisms {
 
     private final Credentials credentials;
     private final @Nullable FastTokenStore tokens;
-    private final Decoys decoys;
+    private final DecoyScramKeys decoys;
     private final PasswordCheck passwords;
     private final ClientCertificates certificates;
     private final LoginRateLimiter attempts;
@@ -89,7 +89,7 @@ public final class AccountMechanisms implements SaslMechanisms {
             Anonymous anonymous) {
         this.credentials = keys.credentials();
         this.tokens = keys.tokens();
-        this.decoys = new Decoys(keys.clusterKey(), KeyDerivation.ITERATIONS);
+        this.decoys = new DecoyScramKeys(keys.clusterKey(), KeyDerivation.ITERATIONS);
         this.passwords = new PasswordCheck(credentials, decoys, keys.derivation());
         this.certificates = certificates;
         this.attempts = attempts;
@@ -98,12 +98,12 @@ public final class AccountMechanisms implements SaslMechanisms {
     }
 
     @Override
-    public SaslOffer offer(String domain, SaslChannel channel) {
+    public SaslOffer offer(String domain, SaslConnectionProperties channel) {
         return offer(domain, channel, null);
     }
 
     @Override
-    public SaslOffer offer(String domain, SaslChannel channel, @Nullable String announced) {
+    public SaslOffer offer(String domain, SaslConnectionProperties channel, @Nullable String announced) {
         List<ScramHash> hashes = STRONGEST_FIRST.stream()
                 .filter(credentials.hashes(domain, announced)::contains)
                 .toList();

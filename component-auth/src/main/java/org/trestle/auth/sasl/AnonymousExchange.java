@@ -4,7 +4,7 @@ import java.net.InetAddress;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.accounts.AnonymousNames;
+import org.trestle.auth.accounts.AnonymousUsernames;
 import org.trestle.auth.attempts.AnonymousLoginLimiter;
 import org.trestle.auth.attempts.LoginRefusal;
 
@@ -24,7 +24,7 @@ final class AnonymousExchange implements SaslExchange {
     public CompletionStage<SaslStep> respond(byte[] trace) {
         return CompletableFuture.completedFuture(
                 logins.tryAcquire(peer, edge)
-                        ? new SaslStep.Success(new byte[0], AnonymousNames.next())
+                        ? new SaslStep.Success(new byte[0], AnonymousUsernames.next())
                         : SaslStep.Failure.of(LoginRefusal.TOO_MANY_ANONYMOUS, null));
     }
 }

@@ -9,7 +9,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.attempts.LoginRefusal;
-import org.trestle.auth.prep.Prepared;
+import org.trestle.auth.prep.CredentialNormalizer;
 import org.trestle.auth.scram.Credentials;
 
 /**
@@ -89,7 +89,7 @@ final class ExternalExchange implements SaslExchange {
 
     private static @Nullable String jid(byte[] authzid) {
         try {
-            return Prepared.bareJid(StandardCharsets.UTF_8
+            return CredentialNormalizer.bareJid(StandardCharsets.UTF_8
                     .newDecoder()
                     .decode(ByteBuffer.wrap(authzid))
                     .toString());

@@ -15,7 +15,7 @@ import org.trestle.auth.fast.ClientTokens;
 import org.trestle.auth.fast.FastToken;
 import org.trestle.auth.fast.FastTokenStore;
 import org.trestle.auth.fast.HashedTokenMechanism;
-import org.trestle.auth.prep.Prepared;
+import org.trestle.auth.prep.CredentialNormalizer;
 import org.trestle.auth.scram.ChannelBindings;
 
 /**
@@ -64,7 +64,7 @@ public final class FastLogin {
      * Returns the names of the FAST token mechanisms that a channel supports. Because a token login can be replayed,
      * they are offered only where PLAIN is allowed: with TLS, or where plaintext is explicitly permitted.
      */
-    static List<String> mechanisms(SaslChannel channel) {
+    static List<String> mechanisms(SaslConnectionProperties channel) {
         return Arrays.stream(HashedTokenMechanism.values())
                 .filter(mechanism ->
                         (channel.secured() || channel.plainAllowed()) && mechanism.isPossible(channel.bindings()))
@@ -91,7 +91,7 @@ public final class FastLogin {
         }
         String username;
         try {
-            username = Prepared.username(new String(message, 0, separator, StandardCharsets.UTF_8));
+            username = CredentialNormalizer.username(new String(message, 0, separator, StandardCharsets.UTF_8));
         } catch (IllegalArgumentException invalid) {
             return new SaslStep.Failure(LoginRefusal.MALFORMED, String.valueOf(invalid.getMessage()));
         }

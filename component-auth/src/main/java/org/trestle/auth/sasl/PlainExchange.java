@@ -6,7 +6,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.attempts.LoginRefusal;
-import org.trestle.auth.prep.Prepared;
+import org.trestle.auth.prep.CredentialNormalizer;
 import org.trestle.auth.scram.PasswordCheck;
 import org.trestle.auth.scram.PasswordVerdict;
 
@@ -44,13 +44,13 @@ final class PlainExchange implements SaslExchange {
         String username;
         String password;
         try {
-            username = Prepared.username(message.username());
-            password = Prepared.password(message.password());
+            username = CredentialNormalizer.username(message.username());
+            password = CredentialNormalizer.password(message.password());
         } catch (IllegalArgumentException notValid) {
             return failed(LoginRefusal.MALFORMED, String.valueOf(notValid.getMessage()));
         }
         String jid = account(username);
-        if (!message.authzid().isEmpty() && !Prepared.isBareJid(message.authzid(), jid)) {
+        if (!message.authzid().isEmpty() && !CredentialNormalizer.isBareJid(message.authzid(), jid)) {
             return failed(LoginRefusal.OTHER_IDENTITY, "the authorization identity must be the authenticated account");
         }
         if (!attempt.tryAcquire(jid)) {

@@ -13,14 +13,14 @@ public interface SaslMechanisms {
      *
      * @param domain the stream's normalised domain; empty for management accounts, which can use only PLAIN
      */
-    SaslOffer offer(String domain, SaslChannel channel);
+    SaslOffer offer(String domain, SaslConnectionProperties channel);
 
     /**
      * Returns the mechanisms to offer to a client that may have announced its account (XEP-0388 2.1).
      *
      * @param announced the normalised bare JID of this domain in the stream header's {@code from}, or null
      */
-    default SaslOffer offer(String domain, SaslChannel channel, @Nullable String announced) {
+    default SaslOffer offer(String domain, SaslConnectionProperties channel, @Nullable String announced) {
         return offer(domain, channel);
     }
 

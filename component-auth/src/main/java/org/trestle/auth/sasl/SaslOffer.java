@@ -10,14 +10,15 @@ import java.util.List;
  * @param certified the bare JIDs in that domain that the peer's certificate identifies
  * @param mechanisms strongest first; never empty on a secured channel
  */
-public record SaslOffer(String domain, SaslChannel channel, List<String> certified, List<String> mechanisms) {
+public record SaslOffer(
+        String domain, SaslConnectionProperties channel, List<String> certified, List<String> mechanisms) {
     public SaslOffer {
         certified = List.copyOf(certified);
         mechanisms = List.copyOf(mechanisms);
     }
 
     /** Creates an offer for a peer without a certificate. */
-    public SaslOffer(String domain, SaslChannel channel, List<String> mechanisms) {
+    public SaslOffer(String domain, SaslConnectionProperties channel, List<String> mechanisms) {
         this(domain, channel, List.of(), mechanisms);
     }
 

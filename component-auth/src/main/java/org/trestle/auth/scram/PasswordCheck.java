@@ -8,10 +8,10 @@ import org.trestle.auth.attempts.LoginRefusal;
 public final class PasswordCheck {
 
     private final Credentials credentials;
-    private final Decoys decoys;
+    private final DecoyScramKeys decoys;
     private final KeyDerivation derivation;
 
-    public PasswordCheck(Credentials credentials, Decoys decoys, KeyDerivation derivation) {
+    public PasswordCheck(Credentials credentials, DecoyScramKeys decoys, KeyDerivation derivation) {
         this.credentials = credentials;
         this.decoys = decoys;
         this.derivation = derivation;

@@ -6,7 +6,7 @@ import java.util.Base64;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.attempts.LoginRefusal;
-import org.trestle.auth.prep.Prepared;
+import org.trestle.auth.prep.CredentialNormalizer;
 import org.trestle.auth.scram.ScramReply.Proven;
 import org.trestle.auth.scram.ScramReply.Refused;
 import org.trestle.auth.scram.ScramReply.ServerFirst;
@@ -35,9 +35,9 @@ public final class ScramServer {
 
     private final Parameters parameters;
     private final Credentials credentials;
-    private final Decoys decoys;
+    private final DecoyScramKeys decoys;
 
-    private @Nullable ClientFirst opening;
+    private @Nullable ScramClientFirstMessage opening;
     private @Nullable ScramKey key;
     /**
      * The key for the password's alternate form (with or without SASLprep), or a decoy key if the account has no such
@@ -51,7 +51,7 @@ public final class ScramServer {
     private boolean known;
     private Credentials.@Nullable BlockReason blockReason;
 
-    public ScramServer(Parameters parameters, Credentials credentials, Decoys decoys) {
+    public ScramServer(Parameters parameters, Credentials credentials, DecoyScramKeys decoys) {
         this.parameters = parameters;
         this.credentials = credentials;
         this.decoys = decoys;
@@ -59,7 +59,7 @@ public final class ScramServer {
 
     /** Handles the client-first-message. */
     public ScramReply first(byte[] message) {
-        ClientFirst parsed = ClientFirst.parse(message);
+        ScramClientFirstMessage parsed = ScramClientFirstMessage.parse(message);
         if (parsed == null) {
             return malformed(
                     "malformed client-first-message for " + parameters.hash().mechanism());
@@ -69,12 +69,12 @@ public final class ScramServer {
             return mismatch;
         }
         try {
-            username = Prepared.username(parsed.username());
+            username = CredentialNormalizer.username(parsed.username());
         } catch (IllegalArgumentException notAName) {
             return malformed(String.valueOf(notAName.getMessage()));
         }
         String jid = username + "@" + parameters.domain();
-        if (parsed.authzid() != null && !Prepared.isBareJid(parsed.authzid(), jid)) {
+        if (parsed.authzid() != null && !CredentialNormalizer.isBareJid(parsed.authzid(), jid)) {
             return new Refused(
                     LoginRefusal.OTHER_IDENTITY, "the authorization identity must be the authenticated account");
         }
@@ -83,8 +83,8 @@ public final class ScramServer {
 
     /** Handles the client-final-message. */
     public ScramReply last(byte[] message) {
-        ClientFinal parsed = ClientFinal.parse(message);
-        ClientFirst clientFirst = opening;
+        ScramClientFinalMessage parsed = ScramClientFinalMessage.parse(message);
+        ScramClientFirstMessage clientFirst = opening;
         ScramKey expected = key;
         ScramKey other = otherKey;
         opening = null;
@@ -122,7 +122,7 @@ public final class ScramServer {
         return key == null ? "" : key.version();
     }
 
-    private ScramReply answer(ClientFirst parsed, String jid) {
+    private ScramReply answer(ScramClientFirstMessage parsed, String jid) {
         // The decoy is always computed, so that timing does not reveal whether the account exists.
         ScramKey decoy = decoys.key(parameters.hash(), jid);
         ScramKeys keys;
@@ -149,7 +149,7 @@ public final class ScramServer {
                 + Base64.getEncoder().encodeToString(chosen.salt()) + ",i=" + chosen.iterations();
         if (!parameters.mechanisms().isEmpty()) {
             serverFirst += ",h="
-                    + OfferHash.of(
+                    + DowngradeProtectionHash.of(
                             parameters.hash(),
                             parameters.mechanisms(),
                             parameters.bindings().types());
@@ -158,7 +158,7 @@ public final class ScramServer {
     }
 
     /** Checks the client's channel binding flag (RFC 5802 section 6). Returns null if it is acceptable. */
-    private @Nullable Refused checkBinding(ClientFirst parsed) {
+    private @Nullable Refused checkBinding(ScramClientFirstMessage parsed) {
         boolean binds = parsed.binding() == 'p';
         if (binds != parameters.plus()) {
             return malformed(
@@ -181,7 +181,7 @@ public final class ScramServer {
      * Returns the GS2 header, followed by the channel binding data if the client uses it. Returns null if that data is
      * unavailable.
      */
-    private byte @Nullable [] expectedBinding(ClientFirst clientFirst) {
+    private byte @Nullable [] expectedBinding(ScramClientFirstMessage clientFirst) {
         byte[] header = clientFirst.gs2Header().getBytes(StandardCharsets.UTF_8);
         String type = clientFirst.bindingType();
         if (type == null) {

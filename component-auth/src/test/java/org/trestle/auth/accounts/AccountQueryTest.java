@@ -22,7 +22,7 @@ final class AccountQueryTest {
 
     private final LocalTables tables = new LocalTables();
     private final KeyDerivation derivation = new KeyDerivation(new SecureRandom(), 1, 16);
-    private final TableAccounts accounts = new TableAccounts(tables, derivation);
+    private final ReplicatedAccountStore accounts = new ReplicatedAccountStore(tables, derivation);
 
     @AfterEach
     void close() {
@@ -90,12 +90,12 @@ final class AccountQueryTest {
 
     /** Copies the first user's row, because deriving keys would take minutes. */
     private void fill(int from, int to) {
-        byte[] row = Objects.requireNonNull(tables.get(TableAccounts.TABLE, "user100000@example.com"))
+        byte[] row = Objects.requireNonNull(tables.get(ReplicatedAccountStore.TABLE, "user100000@example.com"))
                 .value();
         for (int first = from; first < to; first += 500) {
             Change.Builder change = Change.of();
             for (int i = first; i < Math.min(to, first + 500); i++) {
-                change.put(TableAccounts.TABLE, "user" + (100_000 + i) + "@example.com", row);
+                change.put(ReplicatedAccountStore.TABLE, "user" + (100_000 + i) + "@example.com", row);
             }
             assertTrue(
                     tables.commit(change.build()).toCompletableFuture().join().applied());

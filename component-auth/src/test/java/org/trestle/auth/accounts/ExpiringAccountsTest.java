@@ -27,7 +27,7 @@ final class ExpiringAccountsTest {
     private final LocalTables tables = new LocalTables();
     private final KeyDerivation derivation = new KeyDerivation(new SecureRandom(), 1, 10);
     private Instant now = Instant.parse("2026-11-21T12:00:00Z");
-    private final TableAccounts accounts = new TableAccounts(tables, derivation, () -> now);
+    private final ReplicatedAccountStore accounts = new ReplicatedAccountStore(tables, derivation, () -> now);
     private final ExpiringAccounts guests = new ExpiringAccounts(tables);
 
     @AfterEach

@@ -23,44 +23,47 @@ final class ClientCertificatesTest {
 
     @Test
     void theJidOfACertificateIsTheAccount() {
-        assertEquals(ALICE, accounts("one", NameSource.XMPP_ADDR));
-        assertEquals(List.of("alice@trestle.test", "bob@trestle.test"), accounts("several", NameSource.XMPP_ADDR));
-        assertEquals(NOBODY, accounts("elsewhere", NameSource.XMPP_ADDR));
-        assertEquals(NOBODY, accounts("not-a-jid", NameSource.XMPP_ADDR));
-        assertEquals(NOBODY, accounts("email", NameSource.XMPP_ADDR));
+        assertEquals(ALICE, accounts("one", CertificateJidField.XMPP_ADDR));
+        assertEquals(
+                List.of("alice@trestle.test", "bob@trestle.test"), accounts("several", CertificateJidField.XMPP_ADDR));
+        assertEquals(NOBODY, accounts("elsewhere", CertificateJidField.XMPP_ADDR));
+        assertEquals(NOBODY, accounts("not-a-jid", CertificateJidField.XMPP_ADDR));
+        assertEquals(NOBODY, accounts("email", CertificateJidField.XMPP_ADDR));
     }
 
     @Test
     void otherNameTypesAreUsedIfConfigured() {
-        assertEquals(ALICE, accounts("email", NameSource.XMPP_ADDR, NameSource.EMAIL));
-        assertEquals(ALICE, accounts("dns", NameSource.EMAIL, NameSource.DNS));
-        assertEquals(ALICE, accounts("common-name", NameSource.COMMON_NAME));
-        assertEquals(NOBODY, accounts("common-name", NameSource.EMAIL));
+        assertEquals(ALICE, accounts("email", CertificateJidField.XMPP_ADDR, CertificateJidField.EMAIL));
+        assertEquals(ALICE, accounts("dns", CertificateJidField.EMAIL, CertificateJidField.DNS));
+        assertEquals(ALICE, accounts("common-name", CertificateJidField.COMMON_NAME));
+        assertEquals(NOBODY, accounts("common-name", CertificateJidField.EMAIL));
     }
 
     @Test
     void onlyTheFirstPresentNameTypeIsUsed() {
-        assertEquals(NOBODY, accounts("elsewhere", NameSource.XMPP_ADDR, NameSource.COMMON_NAME));
+        assertEquals(NOBODY, accounts("elsewhere", CertificateJidField.XMPP_ADDR, CertificateJidField.COMMON_NAME));
         assertEquals(
                 List.of("alice@trestle.test", "bob@trestle.test"),
-                accounts("several", NameSource.XMPP_ADDR, NameSource.DNS));
-        assertEquals(List.of("eve@trestle.test"), accounts("several", NameSource.DNS, NameSource.XMPP_ADDR));
+                accounts("several", CertificateJidField.XMPP_ADDR, CertificateJidField.DNS));
+        assertEquals(
+                List.of("eve@trestle.test"),
+                accounts("several", CertificateJidField.DNS, CertificateJidField.XMPP_ADDR));
     }
 
     @Test
     void aCertificateOfAnotherCaIdentifiesNoAccount() {
-        assertEquals(NOBODY, accounts("of-strangers", NameSource.XMPP_ADDR));
-        assertEquals(NOBODY, accounts("stranger", NameSource.COMMON_NAME));
+        assertEquals(NOBODY, accounts("of-strangers", CertificateJidField.XMPP_ADDR));
+        assertEquals(NOBODY, accounts("stranger", CertificateJidField.COMMON_NAME));
     }
 
     @Test
     void aServerCertificateIdentifiesNoAccount() {
-        assertEquals(NOBODY, accounts("for-servers", NameSource.XMPP_ADDR));
+        assertEquals(NOBODY, accounts("for-servers", CertificateJidField.XMPP_ADDR));
     }
 
     @Test
     void acceptsIntermediateCertificates() {
-        ClientCertificates certificates = certificates(now, NameSource.XMPP_ADDR);
+        ClientCertificates certificates = certificates(now, CertificateJidField.XMPP_ADDR);
         assertEquals(ALICE, certificates.accounts(List.of(certificate("lower"), certificate("between")), DOMAIN));
         assertEquals(NOBODY, certificates.accounts(List.of(certificate("lower")), DOMAIN));
         assertEquals(NOBODY, certificates.accounts(List.of(certificate("lower"), certificate("one")), DOMAIN));
@@ -71,8 +74,9 @@ final class ClientCertificatesTest {
         Instant end = certificate("one").getNotAfter().toInstant();
         assertEquals(
                 NOBODY,
-                certificates(end.plusSeconds(1), NameSource.XMPP_ADDR).accounts(List.of(certificate("one")), DOMAIN));
-        ClientCertificates certificates = certificates(now, NameSource.XMPP_ADDR);
+                certificates(end.plusSeconds(1), CertificateJidField.XMPP_ADDR)
+                        .accounts(List.of(certificate("one")), DOMAIN));
+        ClientCertificates certificates = certificates(now, CertificateJidField.XMPP_ADDR);
         assertEquals(end, certificates.expiry(List.of(certificate("one"))));
         assertNull(certificates.expiry(List.of(certificate("of-strangers"))));
         assertNull(certificates.expiry(List.of()));
@@ -81,7 +85,7 @@ final class ClientCertificatesTest {
     @Test
     void withoutACaOrACertificateNoAccountIsIdentified() {
         assertEquals(NOBODY, ClientCertificates.NONE.accounts(List.of(certificate("one")), DOMAIN));
-        assertEquals(NOBODY, certificates(now, NameSource.XMPP_ADDR).accounts(List.of(), DOMAIN));
+        assertEquals(NOBODY, certificates(now, CertificateJidField.XMPP_ADDR).accounts(List.of(), DOMAIN));
     }
 
     @Test
@@ -104,11 +108,11 @@ final class ClientCertificatesTest {
         }
     }
 
-    private List<String> accounts(String name, NameSource... sources) {
+    private List<String> accounts(String name, CertificateJidField... sources) {
         return certificates(now, sources).accounts(List.of(certificate(name)), DOMAIN);
     }
 
-    private static ClientCertificates certificates(Instant now, NameSource... sources) {
+    private static ClientCertificates certificates(Instant now, CertificateJidField... sources) {
         return new ClientCertificates(List.of(certificate("authority")), List.of(sources), () -> now);
     }
 

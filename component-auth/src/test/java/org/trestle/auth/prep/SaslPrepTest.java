@@ -25,7 +25,7 @@ final class SaslPrepTest {
             String ours;
             String theirs;
             try {
-                ours = SaslPrep.of(Prepared.password(typed.toString()));
+                ours = SaslPrep.of(CredentialNormalizer.password(typed.toString()));
                 theirs = new String(StringPreparation.SASL_PREPARATION.normalize(
                         typed.toString().toCharArray()));
             } catch (IllegalArgumentException refused) {

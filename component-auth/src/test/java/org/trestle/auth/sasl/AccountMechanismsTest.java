@@ -27,7 +27,7 @@ import org.trestle.auth.attempts.FailureRate;
 import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.cert.ClientCertificates;
 import org.trestle.auth.keys.ClusterKey;
-import org.trestle.auth.prep.Prepared;
+import org.trestle.auth.prep.CredentialNormalizer;
 import org.trestle.auth.sasl.SaslStep.Challenge;
 import org.trestle.auth.sasl.SaslStep.Failure;
 import org.trestle.auth.sasl.SaslStep.Success;
@@ -72,7 +72,7 @@ final class AccountMechanismsTest extends MechanismsHarness {
                 "SCRAM-SHA-1"
             })
     void anotherImplementationLogsIn(String name) throws Exception {
-        SaslChannel channel = name.endsWith("PLUS") ? TLS : TLS_WITHOUT_BINDING;
+        SaslConnectionProperties channel = name.endsWith("PLUS") ? TLS : TLS_WITHOUT_BINDING;
         assertEquals(
                 "alice",
                 success(scram(name, "alice", "Pa,ss=wörd 1", channel, END_POINT))
@@ -177,7 +177,7 @@ final class AccountMechanismsTest extends MechanismsHarness {
             assertEquals("not-authorized", condition(plain("\0alice\0" + typed)));
             for (String name : List.of("SCRAM-SHA-512", "SCRAM-SHA-256", "SCRAM-SHA-1-PLUS")) {
                 // A client that follows RFC 5802 sends the second form; one that follows RFC 8265 sends the first.
-                success(scram(start(name, TLS), name, "odd", Prepared.password(typed), END_POINT, false));
+                success(scram(start(name, TLS), name, "odd", CredentialNormalizer.password(typed), END_POINT, false));
                 assertEquals("not-authorized", condition(scram(name, "odd", typed + typed, TLS, END_POINT)));
             }
         }

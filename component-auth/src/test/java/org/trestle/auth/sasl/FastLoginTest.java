@@ -159,7 +159,7 @@ final class FastLoginTest extends MechanismsHarness {
                 random);
     }
 
-    private List<String> fastMechanisms(SaslChannel channel) {
+    private List<String> fastMechanisms(SaslConnectionProperties channel) {
         return withTokens.fastMechanisms(withTokens.offer("trestle.test", channel));
     }
 

@@ -10,8 +10,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.trestle.auth.accounts.AccountTransfer;
-import org.trestle.auth.accounts.TableAccounts;
+import org.trestle.auth.accounts.AccountImportExport;
+import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.auth.scram.ScramHash;
 import org.trestle.auth.scram.ScramKey;
 import org.trestle.cluster.api.Cluster;
@@ -28,12 +28,12 @@ final class ImportedKeysTest extends MechanismsHarness {
             decode("6dlGYMOdZcOPutkcNY8U2g7vK9Y="),
             decode("D+CSWLOshSulAsxiupA+qs2/fTE="));
 
-    private final AccountTransfer transfer = accounts.transfer(() -> Cluster.RESOURCE_LIMITS);
+    private final AccountImportExport transfer = accounts.transfer(() -> Cluster.RESOURCE_LIMITS);
 
     @Test
     void offersOnlyMechanismsForWhichTheAccountHasKeys() throws Exception {
         List<String> all = offered(TLS);
-        create(new AccountTransfer.Entry(USER, null, List.of(PENCIL)));
+        create(new AccountImportExport.Entry(USER, null, List.of(PENCIL)));
         List<String> sha1 = List.of("SCRAM-SHA-1-PLUS", "SCRAM-SHA-1", "PLAIN");
         assertEquals(sha1, offered(TLS));
         assertEquals(sha1, mechanisms.offer("trestle.test", TLS, USER).mechanisms());
@@ -45,14 +45,15 @@ final class ImportedKeysTest extends MechanismsHarness {
         assertEquals(all, mechanisms.offer("other.test", TLS).mechanisms());
         success(scram("SCRAM-SHA-1-PLUS", "user", "pencil", TLS, END_POINT));
         assertEquals("not-authorized", condition(scram("SCRAM-SHA-1", "user", "pen", TLS, null)));
-        assertEquals(Set.of(ScramHash.SHA_1), new TableAccounts(tables, derivation).hashes("trestle.test", null));
+        assertEquals(
+                Set.of(ScramHash.SHA_1), new ReplicatedAccountStore(tables, derivation).hashes("trestle.test", null));
         accounts.del(USER).toCompletableFuture().get(60, TimeUnit.SECONDS);
         assertEquals(all, offered(TLS));
     }
 
     @Test
     void aPlainLoginAddsTheMissingKeysAndKeepsTheImportedOne() throws Exception {
-        create(new AccountTransfer.Entry(USER, null, List.of(PENCIL)));
+        create(new AccountImportExport.Entry(USER, null, List.of(PENCIL)));
         CompletableFuture<Void> upgraded = new CompletableFuture<>();
         tables.watch("users", (before, after) -> upgraded.complete(null));
         assertEquals("not-authorized", condition(plain("\0user\0pen")));
@@ -64,7 +65,7 @@ final class ImportedKeysTest extends MechanismsHarness {
 
     @Test
     void aPasswordChangeReplacesTheImportedKey() throws Exception {
-        create(new AccountTransfer.Entry(USER, null, List.of(PENCIL)));
+        create(new AccountImportExport.Entry(USER, null, List.of(PENCIL)));
         accounts.admin(USER, true).toCompletableFuture().get(60, TimeUnit.SECONDS);
         success(scram("SCRAM-SHA-1", "user", "pencil", TLS, null));
         accounts.passwd(USER, "pen").toCompletableFuture().get(60, TimeUnit.SECONDS);
@@ -77,27 +78,27 @@ final class ImportedKeysTest extends MechanismsHarness {
         assertEquals(
                 "[CREATED, EXISTS, EXISTS, REFUSED, REFUSED, CREATED]",
                 create(
-                        new AccountTransfer.Entry("Bob@trestle.test", "secret", List.of()),
-                        new AccountTransfer.Entry("bob@trestle.test", "other", List.of()),
-                        new AccountTransfer.Entry("alice@trestle.test", "other", List.of()),
-                        new AccountTransfer.Entry("no domain", "other", List.of()),
-                        new AccountTransfer.Entry(USER, null, List.of(PENCIL, PENCIL)),
-                        new AccountTransfer.Entry("carol@trestle.test", null, List.of())));
+                        new AccountImportExport.Entry("Bob@trestle.test", "secret", List.of()),
+                        new AccountImportExport.Entry("bob@trestle.test", "other", List.of()),
+                        new AccountImportExport.Entry("alice@trestle.test", "other", List.of()),
+                        new AccountImportExport.Entry("no domain", "other", List.of()),
+                        new AccountImportExport.Entry(USER, null, List.of(PENCIL, PENCIL)),
+                        new AccountImportExport.Entry("carol@trestle.test", null, List.of())));
         success(scram("SCRAM-SHA-512", "bob", "secret", TLS, null));
         assertEquals("not-authorized", condition(plain("\0carol\0anything")));
     }
 
     @Test
     void refusesIncompleteKeysWhileAMemberCannotReadThem() {
-        AccountTransfer.Result result =
-                accounts.transfer(() -> 4).preview(new AccountTransfer.Entry(USER, null, List.of(PENCIL)));
-        assertEquals(AccountTransfer.Outcome.REFUSED, result.outcome());
+        AccountImportExport.Result result =
+                accounts.transfer(() -> 4).preview(new AccountImportExport.Entry(USER, null, List.of(PENCIL)));
+        assertEquals(AccountImportExport.Outcome.REFUSED, result.outcome());
         assertTrue(result.reason().contains("upgrade all nodes"), result.reason());
     }
 
-    private String create(AccountTransfer.Entry... entries) throws Exception {
+    private String create(AccountImportExport.Entry... entries) throws Exception {
         return transfer.create(List.of(entries)).toCompletableFuture().get(60, TimeUnit.SECONDS).stream()
-                .map(AccountTransfer.Result::outcome)
+                .map(AccountImportExport.Result::outcome)
                 .toList()
                 .toString();
     }

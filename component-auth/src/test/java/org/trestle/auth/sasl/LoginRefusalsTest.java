@@ -110,7 +110,7 @@ final class LoginRefusalsTest extends MechanismsHarness {
                 ClientCertificates.NONE,
                 new LoginRateLimiter(few, System::nanoTime),
                 random);
-        SaslChannel attacker = from("192.0.2.66");
+        SaslConnectionProperties attacker = from("192.0.2.66");
         for (String user : List.of("alice", "nobody")) {
             for (int i = 0; i < 2; i++) {
                 assertEquals("not-authorized", condition(attempt(limited, name, user, "wrong", attacker)));
@@ -125,8 +125,9 @@ final class LoginRefusalsTest extends MechanismsHarness {
         }
     }
 
-    private static SaslChannel from(String address) throws Exception {
-        return new SaslChannel(true, false, ChannelBindings.NONE, List.of(), InetAddress.getByName(address));
+    private static SaslConnectionProperties from(String address) throws Exception {
+        return new SaslConnectionProperties(
+                true, false, ChannelBindings.NONE, List.of(), InetAddress.getByName(address));
     }
 
     @Test

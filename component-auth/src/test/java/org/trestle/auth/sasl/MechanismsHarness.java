@@ -23,7 +23,7 @@ import javax.crypto.spec.PBEKeySpec;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.trestle.auth.accounts.TableAccounts;
+import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.auth.attempts.AttemptLimits;
 import org.trestle.auth.attempts.FailureRate;
 import org.trestle.auth.attempts.LoginRateLimiter;
@@ -41,17 +41,17 @@ abstract class MechanismsHarness {
     static final byte[] END_POINT = {9, 8, 7, 6, 5, 4, 3, 2, 1};
     static final FailureRate MANY = new FailureRate(1_000_000, Duration.ofSeconds(1));
     static final byte[] EXPORTED = {1, 3, 5};
-    static final SaslChannel TLS = channel(true, false, Map.of("tls-server-end-point", END_POINT));
-    static final SaslChannel TLS_WITH_EXPORTER =
+    static final SaslConnectionProperties TLS = channel(true, false, Map.of("tls-server-end-point", END_POINT));
+    static final SaslConnectionProperties TLS_WITH_EXPORTER =
             channel(true, false, Map.of("tls-server-end-point", END_POINT, "tls-exporter", EXPORTED));
-    static final SaslChannel TLS_WITHOUT_BINDING = channel(true, false, Map.of());
-    static final SaslChannel OPEN = channel(false, false, Map.of());
-    static final SaslChannel LOOPBACK = channel(false, true, Map.of());
+    static final SaslConnectionProperties TLS_WITHOUT_BINDING = channel(true, false, Map.of());
+    static final SaslConnectionProperties OPEN = channel(false, false, Map.of());
+    static final SaslConnectionProperties LOOPBACK = channel(false, true, Map.of());
 
     final LocalTables tables = new LocalTables();
     final SecureRandom random = new SecureRandom();
     final KeyDerivation derivation = new KeyDerivation(random, 1, 100);
-    final TableAccounts accounts = new TableAccounts(tables, derivation);
+    final ReplicatedAccountStore accounts = new ReplicatedAccountStore(tables, derivation);
     final SaslMechanisms mechanisms = new AccountMechanisms(
             new AccountMechanisms.Keys(accounts, derivation, new ClusterKey(tables, random)),
             ClientCertificates.NONE,
@@ -71,7 +71,8 @@ abstract class MechanismsHarness {
         derivation.close();
     }
 
-    SaslStep attempt(SaslMechanisms limited, String name, String user, String password, SaslChannel channel)
+    SaslStep attempt(
+            SaslMechanisms limited, String name, String user, String password, SaslConnectionProperties channel)
             throws Exception {
         SaslExchange exchange = Objects.requireNonNull(limited.start(name, limited.offer("trestle.test", channel)));
         return name.equals("PLAIN")
@@ -83,7 +84,8 @@ abstract class MechanismsHarness {
      * Uses the third party's messages and arithmetic. It supports no extensions, so the signed message is assembled
      * here.
      */
-    SaslStep scram(String name, String user, String password, SaslChannel channel, byte @Nullable [] clientSees)
+    SaslStep scram(
+            String name, String user, String password, SaslConnectionProperties channel, byte @Nullable [] clientSees)
             throws Exception {
         return scram(start(name, channel), name, user, password, clientSees);
     }
@@ -157,11 +159,11 @@ abstract class MechanismsHarness {
         return step(start("PLAIN", TLS), message);
     }
 
-    List<String> offered(SaslChannel channel) {
+    List<String> offered(SaslConnectionProperties channel) {
         return mechanisms.offer("trestle.test", channel).mechanisms();
     }
 
-    static SaslChannel channel(boolean secured, boolean plainAllowed, Map<String, byte[]> bindings) {
+    static SaslConnectionProperties channel(boolean secured, boolean plainAllowed, Map<String, byte[]> bindings) {
         ChannelBindings known = new ChannelBindings() {
             @Override
             public List<String> types() {
@@ -173,10 +175,10 @@ abstract class MechanismsHarness {
                 return bindings.get(type);
             }
         };
-        return new SaslChannel(secured, plainAllowed, known, List.of(), null);
+        return new SaslConnectionProperties(secured, plainAllowed, known, List.of(), null);
     }
 
-    SaslExchange start(String name, SaslChannel channel) {
+    SaslExchange start(String name, SaslConnectionProperties channel) {
         return Objects.requireNonNull(mechanisms.start(name, mechanisms.offer("trestle.test", channel)));
     }
 

@@ -33,8 +33,8 @@ final class SaslFuzzTest {
             ClientCertificates.NONE,
             new LoginRateLimiter(new AttemptLimits(MANY, MANY, MANY, 1000), System::nanoTime),
             RANDOM);
-    private static final SaslOffer OFFER =
-            MECHANISMS.offer("trestle.test", new SaslChannel(true, false, ChannelBindings.NONE, List.of(), null));
+    private static final SaslOffer OFFER = MECHANISMS.offer(
+            "trestle.test", new SaslConnectionProperties(true, false, ChannelBindings.NONE, List.of(), null));
 
     @FuzzTest(maxDuration = "60s")
     void nobodyLogsIn(byte[] input) {

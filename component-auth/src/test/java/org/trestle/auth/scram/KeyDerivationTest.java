@@ -16,11 +16,11 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.api.ByteFormat;
-import org.trestle.cluster.api.UnreadableException;
+import org.trestle.cluster.api.UnreadableDataException;
+import org.trestle.cluster.api.VersionedEncoding;
 
 final class KeyDerivationTest {
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     @Test
     void derivesBothHashesWithSaltsOfTheirOwn() throws Exception {
@@ -67,14 +67,14 @@ final class KeyDerivationTest {
         byte[] encoded = FORMAT.write(keys::encode);
         for (int length = 0; length < encoded.length; length++) {
             byte[] cut = Arrays.copyOf(encoded, length);
-            assertThrows(UnreadableException.class, () -> FORMAT.read(cut, ScramKeys::decode));
+            assertThrows(UnreadableDataException.class, () -> FORMAT.read(cut, ScramKeys::decode));
         }
         for (int i = 0; i < encoded.length; i++) {
             byte[] changed = encoded.clone();
             changed[i] ^= (byte) 0x80;
             try {
                 FORMAT.read(changed, ScramKeys::decode);
-            } catch (UnreadableException refused) {
+            } catch (UnreadableDataException refused) {
                 assertFalse(String.valueOf(refused.getMessage()).isBlank());
             }
         }

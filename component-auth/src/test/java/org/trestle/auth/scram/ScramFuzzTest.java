@@ -10,11 +10,11 @@ final class ScramFuzzTest {
 
     @FuzzTest(maxDuration = "60s")
     void whatIsReadIsWhatWasSent(byte[] input) {
-        ClientFirst first = ClientFirst.parse(input);
+        ScramClientFirstMessage first = ScramClientFirstMessage.parse(input);
         if (first != null) {
             assertEquals(new String(input, StandardCharsets.UTF_8), first.gs2Header() + first.bare());
         }
-        ClientFinal last = ClientFinal.parse(input);
+        ScramClientFinalMessage last = ScramClientFinalMessage.parse(input);
         if (last != null) {
             String text = new String(input, StandardCharsets.UTF_8);
             assertEquals(text.substring(0, text.lastIndexOf(",p=")), last.withoutProof());

@@ -28,7 +28,8 @@ final class ScramServerTest {
             KeyDerivation.key(ScramHash.SHA_256, "pencil", base64("W22ZaJ0SNY7soEsUEjb6gQ=="), 4096),
             KeyDerivation.key(ScramHash.SHA_512, "pencil", base64("W22ZaJ0SNY7soEsUEjb6gQ=="), 4096));
     private final Credentials credentials = jid -> jid.equals("user@example.com") ? pencil : null;
-    private final Decoys decoys = new Decoys(new ClusterKey(new LocalTables(), new SecureRandom()), 4096);
+    private final DecoyScramKeys decoys =
+            new DecoyScramKeys(new ClusterKey(new LocalTables(), new SecureRandom()), 4096);
 
     @Test
     void repeatsTheExchangeOfRfc5802() {

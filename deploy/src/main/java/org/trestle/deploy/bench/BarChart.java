@@ -28,7 +28,7 @@ final class BarChart {
     private static final double LINE = 1.3;
 
     private final Results results;
-    private final List<Picture.Shape> shapes = new ArrayList<>();
+    private final List<SvgImage.Shape> shapes = new ArrayList<>();
     private final int numbersEnd;
     private final int barsBegin;
     private final int longest;
@@ -50,31 +50,31 @@ final class BarChart {
         }
         this.numbersEnd = MARGIN + Math.min(names, LONGEST_NAME) + COLUMN_GAP + numbers;
         this.barsBegin = numbersEnd + COLUMN_GAP;
-        this.longest = WIDTH - MARGIN - (int) Math.ceil(Picture.Stroke.REACH) - barsBegin;
+        this.longest = WIDTH - MARGIN - (int) Math.ceil(SvgImage.Stroke.REACH) - barsBegin;
     }
 
     /** Lays out the complete chart from top to bottom. */
-    static Picture picture(String title, Results results) {
+    static SvgImage picture(String title, Results results) {
         BarChart bars = new BarChart(results);
         bars.words(title, TITLE, true);
         bars.legend();
         for (Results.Row row : results.rows()) {
             bars.group(row);
         }
-        return new Picture(title, WIDTH, bars.y + MARGIN, List.copyOf(bars.shapes));
+        return new SvgImage(title, WIDTH, bars.y + MARGIN, List.copyOf(bars.shapes));
     }
 
     private void legend() {
         y += GROUP_GAP / 2;
         for (String server : results.servers()) {
-            legend(results.heading(server), new Picture.Bar(MARGIN, y, BAR, BAR, color(server)));
+            legend(results.heading(server), new SvgImage.Bar(MARGIN, y, BAR, BAR, color(server)));
         }
         boolean targets = results.rows().stream()
                 .flatMap(row -> row.targets().stream().filter(target -> isDrawn(row, target)))
                 .findAny()
                 .isPresent();
         if (targets) {
-            legend("target (maximum)", new Picture.Stroke(MARGIN + BAR / 2.0, y - RISE, BAR + 2 * RISE));
+            legend("target (maximum)", new SvgImage.Stroke(MARGIN + BAR / 2.0, y - RISE, BAR + 2 * RISE));
         }
         words(
                 Results.describeRounds(results.rounds(), false) + "; shorter is better; each group has its own scale.",
@@ -82,12 +82,12 @@ final class BarChart {
                 false);
     }
 
-    private void legend(String meaning, Picture.Shape sample) {
+    private void legend(String meaning, SvgImage.Shape sample) {
         shapes.add(sample);
         int indent = BAR + COLUMN_GAP;
         int line = 0;
         for (String words : TextWidth.wrap(meaning, PLAIN, false, CONTENT_WIDTH - indent)) {
-            shapes.add(new Picture.Text(MARGIN + indent, y + line + PLAIN - RISE, PLAIN, false, false, words));
+            shapes.add(new SvgImage.Text(MARGIN + indent, y + line + PLAIN - RISE, PLAIN, false, false, words));
             line += PITCH;
         }
         y += line;
@@ -109,19 +109,19 @@ final class BarChart {
     private void bar(Results.Row row, String server, double scale) {
         int baseline = y + PLAIN - RISE;
         String name = TextWidth.cut(server, PLAIN, false, LONGEST_NAME);
-        shapes.add(new Picture.Text(MARGIN, baseline, PLAIN, false, false, name));
+        shapes.add(new SvgImage.Text(MARGIN, baseline, PLAIN, false, false, name));
         Workload.Sample median = row.median(server);
         if (median == null) {
-            shapes.add(new Picture.Text(numbersEnd, baseline, PLAIN, false, true, "–"));
-            shapes.add(new Picture.Text(barsBegin, baseline, PLAIN, false, false, "not measured"));
+            shapes.add(new SvgImage.Text(numbersEnd, baseline, PLAIN, false, true, "–"));
+            shapes.add(new SvgImage.Text(barsBegin, baseline, PLAIN, false, false, "not measured"));
         } else {
             String number = Results.number(median.value());
-            shapes.add(new Picture.Text(numbersEnd, baseline, PLAIN, false, true, number));
+            shapes.add(new SvgImage.Text(numbersEnd, baseline, PLAIN, false, true, number));
             int width = (int) Math.max(1, Math.round(scale * median.value()));
-            shapes.add(new Picture.Bar(barsBegin, y, width, BAR, color(server)));
+            shapes.add(new SvgImage.Bar(barsBegin, y, width, BAR, color(server)));
             row.targets().stream()
                     .filter(target -> target.server().equals(server) && isDrawn(row, target))
-                    .forEach(target -> shapes.add(new Picture.Stroke(
+                    .forEach(target -> shapes.add(new SvgImage.Stroke(
                             barsBegin + scale * target.limit(row).orElse(0), y - RISE, BAR + 2 * RISE)));
         }
         y += PITCH;
@@ -140,7 +140,7 @@ final class BarChart {
         int otherProducts = (int) servers.subList(0, position).stream()
                 .filter(other -> !other.startsWith(servers.get(0)))
                 .count();
-        return 2 + otherProducts % (Picture.COLORS - 2);
+        return 2 + otherProducts % (SvgImage.COLORS - 2);
     }
 
     /** Returns the largest value that the group's scale must show. It is never 0. */
@@ -178,7 +178,7 @@ final class BarChart {
     private void words(String words, int size, boolean bold) {
         for (String line : TextWidth.wrap(words, size, bold, CONTENT_WIDTH)) {
             y += (int) Math.ceil(LINE * size);
-            shapes.add(new Picture.Text(MARGIN, y - (int) Math.ceil((LINE - 1) * size), size, bold, false, line));
+            shapes.add(new SvgImage.Text(MARGIN, y - (int) Math.ceil((LINE - 1) * size), size, bold, false, line));
         }
     }
 }

@@ -19,7 +19,7 @@ import org.trestle.deploy.history.HistoryFile;
  * A client that reads whole archives (XEP-0313) through one node, and records their messages in the event history of a
  * fault test.
  */
-public final class ArchiveReader implements SampleClient.Listener, AutoCloseable {
+public final class ArchiveReader implements SimulatedXmppClient.Listener, AutoCloseable {
     private static final Duration PAGE_TIMEOUT = Duration.ofMinutes(1);
     private static final int PAGE_MESSAGES = 250;
     private static final String QUERY_ID = "archive";
@@ -36,7 +36,7 @@ public final class ArchiveReader implements SampleClient.Listener, AutoCloseable
     });
     private final BlockingQueue<ReceivedStanza> received = new LinkedBlockingQueue<>();
     private final BlockingQueue<Boolean> logins = new LinkedBlockingQueue<>();
-    private final SampleClient client;
+    private final SimulatedXmppClient client;
     private final String node;
     private final HistoryFile history;
 
@@ -45,7 +45,7 @@ public final class ArchiveReader implements SampleClient.Listener, AutoCloseable
             throws InterruptedException {
         this.node = node;
         this.history = history;
-        this.client = new SampleClient(
+        this.client = new SimulatedXmppClient(
                 account,
                 "archive-" + node,
                 password,
@@ -135,36 +135,36 @@ public final class ArchiveReader implements SampleClient.Listener, AutoCloseable
     }
 
     @Override
-    public void connected(SampleClient person, InetSocketAddress address, boolean resumed) {
+    public void connected(SimulatedXmppClient person, InetSocketAddress address, boolean resumed) {
         logins.add(resumed);
     }
 
     @Override
-    public void message(SampleClient person, ReceivedStanza message) {
+    public void message(SimulatedXmppClient person, ReceivedStanza message) {
         if (message.namespace().equals("urn:xmpp:mam:2")) {
             received.add(message);
         }
     }
 
     @Override
-    public void response(SampleClient person, ReceivedStanza iq) {
+    public void response(SimulatedXmppClient person, ReceivedStanza iq) {
         if (QUERY_ID.equals(iq.attribute("id"))) {
             received.add(iq);
         }
     }
 
     @Override
-    public void disconnected(SampleClient person, InetSocketAddress address, String reason) {
+    public void disconnected(SimulatedXmppClient person, InetSocketAddress address, String reason) {
         // Nothing to do: the client resumes its session and then receives the rest of the archive page.
     }
 
     @Override
-    public void returned(SampleClient person, String to, String id) {
+    public void returned(SimulatedXmppClient person, String to, String id) {
         // This client sends no messages.
     }
 
     @Override
-    public void left(SampleClient person, String from) {
+    public void left(SimulatedXmppClient person, String from) {
         // This client ignores presence.
     }
 

@@ -25,13 +25,13 @@ final class FailoverDemo {
     private final Arguments arguments;
     private final List<Path> directories;
     private final ConcurrentLinkedQueue<Event> events = new ConcurrentLinkedQueue<>();
-    private final OperatorWrites writes;
+    private final OperatorWriteSimulator writes;
     private volatile long killed;
 
     FailoverDemo(Arguments arguments) {
         this.arguments = arguments;
         directories = arguments.directories();
-        writes = new OperatorWrites(directories, Duration.ofMillis(50));
+        writes = new OperatorWriteSimulator(directories, Duration.ofMillis(50));
     }
 
     /** A line of the timeline. */

@@ -3,7 +3,7 @@ package org.trestle.deploy.bridge;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.trestle.deploy.bench.Picture;
+import org.trestle.deploy.bench.SvgImage;
 
 /**
  * Draws a failover, with one row per call bridge and a mark for each stanza that it receives.
@@ -23,8 +23,8 @@ record FailoverTimeline(long killed, String lost, long elected, String leader) {
     private static final int MARK = 16;
     private static final int SIZE = 11;
 
-    Picture draw(List<MessageFlow> exchanges) {
-        List<Picture.Shape> shapes = new ArrayList<>();
+    SvgImage draw(List<MessageFlow> exchanges) {
+        List<SvgImage.Shape> shapes = new ArrayList<>();
         List<String> bridges =
                 exchanges.stream().map(MessageFlow::to).distinct().toList();
         int bottom = TOP + bridges.size() * LANE;
@@ -38,22 +38,22 @@ record FailoverTimeline(long killed, String lost, long elected, String leader) {
                     .flatMapToLong(MessageFlow::arrivals)
                     .map(this::millis)
                     .filter(at -> at >= -BEFORE_MILLIS && at <= AFTER_MILLIS)
-                    .forEach(at -> shapes.add(new Picture.Bar(x(at), y, 2, MARK, color)));
+                    .forEach(at -> shapes.add(new SvgImage.Bar(x(at), y, 2, MARK, color)));
         }
         long election = millis(elected);
-        shapes.add(new Picture.Stroke(x(0), TOP - 6, bottom - TOP + 12));
-        shapes.add(new Picture.Stroke(x(election), TOP - 6, bottom - TOP + 12));
+        shapes.add(new SvgImage.Stroke(x(0), TOP - 6, bottom - TOP + 12));
+        shapes.add(new SvgImage.Stroke(x(election), TOP - 6, bottom - TOP + 12));
         shapes.add(label(x(0) - 40, 18, "kill -9 " + lost + ", the leader"));
         shapes.add(label(x(election) - 40, 34, leader + " elected after " + election + " ms"));
         for (int at = -BEFORE_MILLIS; at <= AFTER_MILLIS; at += 100) {
             shapes.add(label(x(at) - 8, bottom + 20, at + (at == AFTER_MILLIS ? " ms" : "")));
         }
         String title = "Call bridges receive stanzas while the leader is killed";
-        return new Picture(title, LEFT + WIDTH + 34, bottom + 30, shapes);
+        return new SvgImage(title, LEFT + WIDTH + 34, bottom + 30, shapes);
     }
 
-    private static Picture.Text label(int x, int baseline, String text) {
-        return new Picture.Text(x, baseline, SIZE, false, false, text);
+    private static SvgImage.Text label(int x, int baseline, String text) {
+        return new SvgImage.Text(x, baseline, SIZE, false, false, text);
     }
 
     private long millis(long nanos) {

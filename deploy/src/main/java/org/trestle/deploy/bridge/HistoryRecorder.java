@@ -7,26 +7,27 @@ import org.trestle.deploy.history.HistoryEvent.EventType;
 import org.trestle.deploy.history.HistoryFile;
 
 /** Records client events in the history file of a fault test, and forwards them to another listener. */
-final class HistoryRecorder implements SampleClient.Listener {
+final class HistoryRecorder implements SimulatedXmppClient.Listener {
     private final HistoryFile history;
     private final List<InetSocketAddress> nodes;
     private final String suffix;
-    private final SampleClient.Listener next;
+    private final SimulatedXmppClient.Listener next;
 
     /** @param suffix appended to the user's name to distinguish several clients of one user */
-    HistoryRecorder(HistoryFile history, List<InetSocketAddress> nodes, String suffix, SampleClient.Listener next) {
+    HistoryRecorder(
+            HistoryFile history, List<InetSocketAddress> nodes, String suffix, SimulatedXmppClient.Listener next) {
         this.history = history;
         this.nodes = List.copyOf(nodes);
         this.suffix = suffix;
         this.next = next;
     }
 
-    private void write(SampleClient person, EventType what, String... words) {
+    private void write(SimulatedXmppClient person, EventType what, String... words) {
         InetSocketAddress node = person.node();
         write(person, node == null ? HistoryEvent.NO_NODE : name(node), what, words);
     }
 
-    private void write(SampleClient person, String node, EventType what, String... words) {
+    private void write(SimulatedXmppClient person, String node, EventType what, String... words) {
         history.write(person.name() + suffix, node, what, words);
     }
 
@@ -40,7 +41,7 @@ final class HistoryRecorder implements SampleClient.Listener {
     }
 
     @Override
-    public void connected(SampleClient person, InetSocketAddress node, boolean resumed) {
+    public void connected(SimulatedXmppClient person, InetSocketAddress node, boolean resumed) {
         write(
                 person,
                 name(node),
@@ -50,25 +51,25 @@ final class HistoryRecorder implements SampleClient.Listener {
     }
 
     @Override
-    public void disconnected(SampleClient person, InetSocketAddress node, String why) {
+    public void disconnected(SimulatedXmppClient person, InetSocketAddress node, String why) {
         write(person, name(node), EventType.LOSES, why.replace(' ', '-').replace('\n', '-'));
         next.disconnected(person, node, why);
     }
 
     @Override
-    public void sent(SampleClient person, String to, String id) {
+    public void sent(SimulatedXmppClient person, String to, String id) {
         write(person, EventType.SENDS, name(to), id);
         next.sent(person, to, id);
     }
 
     @Override
-    public void acknowledged(SampleClient person, String to, String id) {
+    public void acknowledged(SimulatedXmppClient person, String to, String id) {
         write(person, EventType.ACKED, name(to), id);
         next.acknowledged(person, to, id);
     }
 
     @Override
-    public void message(SampleClient person, ReceivedStanza message) {
+    public void message(SimulatedXmppClient person, ReceivedStanza message) {
         String from = String.valueOf(message.attribute("from"));
         String id = String.valueOf(message.attribute("id"));
         if (!message.body().isEmpty() && "groupchat".equals(message.attribute("type"))) {
@@ -91,13 +92,13 @@ final class HistoryRecorder implements SampleClient.Listener {
     }
 
     @Override
-    public void returned(SampleClient person, String to, String id) {
+    public void returned(SimulatedXmppClient person, String to, String id) {
         write(person, EventType.RETURNED, name(to), id);
         next.returned(person, to, id);
     }
 
     @Override
-    public void left(SampleClient person, String from) {
+    public void left(SimulatedXmppClient person, String from) {
         if (from.contains("@conference.")) {
             write(person, EventType.SEES_LEAVE, name(from), from.substring(from.indexOf('/') + 1));
         }
@@ -105,13 +106,13 @@ final class HistoryRecorder implements SampleClient.Listener {
     }
 
     @Override
-    public void confirms(SampleClient person) {
+    public void confirms(SimulatedXmppClient person) {
         write(person, EventType.CONFIRMS);
         next.confirms(person);
     }
 
     @Override
-    public void answered(SampleClient person, long askedNanos) {
+    public void answered(SimulatedXmppClient person, long askedNanos) {
         write(person, EventType.ANSWERED, history.micros(askedNanos));
         next.answered(person, askedNanos);
     }

@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.deploy.history.HistoryFile;
 
 /** A set of users who send numbered messages to each other and to a shared room. */
-public final class UserTraffic implements SampleClient.Listener, AutoCloseable {
+public final class UserTraffic implements SimulatedXmppClient.Listener, AutoCloseable {
     private static final long PING_MILLIS = 1_000;
 
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor(task -> {
@@ -32,7 +32,7 @@ public final class UserTraffic implements SampleClient.Listener, AutoCloseable {
         thread.setDaemon(true);
         return thread;
     });
-    private final Map<String, SampleClient> people = new LinkedHashMap<>();
+    private final Map<String, SimulatedXmppClient> people = new LinkedHashMap<>();
     private final String room;
     private final Map<String, MessageFlow> exchanges = new LinkedHashMap<>();
     private final Map<String, List<MessageFlow>> inRoom = new HashMap<>();
@@ -67,17 +67,18 @@ public final class UserTraffic implements SampleClient.Listener, AutoCloseable {
         this.journal = journal;
         this.room = room;
         SSLSocketFactory tls = trustAllFactory();
-        SampleClient.Listener listener = history == null ? this : new HistoryRecorder(history, nodes, "", this);
+        SimulatedXmppClient.Listener listener = history == null ? this : new HistoryRecorder(history, nodes, "", this);
         int preferred = 0;
         for (Map.Entry<String, String> each : passwords.entrySet()) {
             List<InetSocketAddress> order = new ArrayList<>(nodes.subList(preferred % nodes.size(), nodes.size()));
             order.addAll(nodes.subList(0, preferred % nodes.size()));
-            SampleClient person = new SampleClient(each.getKey(), each.getValue(), room, order, tls, timer, listener);
+            SimulatedXmppClient person =
+                    new SimulatedXmppClient(each.getKey(), each.getValue(), room, order, tls, timer, listener);
             people.put(person.name(), person);
             preferred++;
         }
-        for (SampleClient from : people.values()) {
-            for (SampleClient to : people.values()) {
+        for (SimulatedXmppClient from : people.values()) {
+            for (SimulatedXmppClient to : people.values()) {
                 if (from != to) {
                     exchanges.put(from.jid() + " " + to.jid(), new MessageFlow(from.name(), to.name()));
                     MessageFlow output = new MessageFlow(from.name(), to.name() + " in the room");
@@ -113,9 +114,12 @@ public final class UserTraffic implements SampleClient.Listener, AutoCloseable {
     }
 
     public void connect() {
-        people.values().forEach(SampleClient::start);
+        people.values().forEach(SimulatedXmppClient::start);
         timer.scheduleAtFixedRate(
-                () -> people.values().forEach(SampleClient::ping), PING_MILLIS, PING_MILLIS, TimeUnit.MILLISECONDS);
+                () -> people.values().forEach(SimulatedXmppClient::ping),
+                PING_MILLIS,
+                PING_MILLIS,
+                TimeUnit.MILLISECONDS);
     }
 
     /** Returns whether all users are connected. */
@@ -127,7 +131,7 @@ public final class UserTraffic implements SampleClient.Listener, AutoCloseable {
      * Reconnects each user to its preferred node. Otherwise all users would end up on one node after a few failures.
      */
     public void reconnectToPreferredNodes() throws IOException {
-        for (SampleClient each : people.values()) {
+        for (SimulatedXmppClient each : people.values()) {
             each.reconnectToPreferredNode();
         }
     }
@@ -171,11 +175,11 @@ public final class UserTraffic implements SampleClient.Listener, AutoCloseable {
     }
 
     @Override
-    public void sent(SampleClient person, String to, String id) {
+    public void sent(SimulatedXmppClient person, String to, String id) {
         paths(person, to).forEach(path -> inFlight.put(path, id));
     }
 
-    private List<String> paths(SampleClient sender, String to) {
+    private List<String> paths(SimulatedXmppClient sender, String to) {
         return to.equals(room)
                 ? people.values().stream()
                         .map(each -> room + "/" + sender.name() + " " + each.jid())
@@ -190,8 +194,8 @@ public final class UserTraffic implements SampleClient.Listener, AutoCloseable {
     }
 
     private void sendAll() {
-        for (SampleClient from : people.values()) {
-            for (SampleClient to : people.values()) {
+        for (SimulatedXmppClient from : people.values()) {
+            for (SimulatedXmppClient to : people.values()) {
                 MessageFlow exchange = exchanges.get(from.jid() + " " + to.jid());
                 if (exchange != null) {
                     exchange.send((id, body) -> from.message(to.jid(), id, body));
@@ -229,7 +233,7 @@ public final class UserTraffic implements SampleClient.Listener, AutoCloseable {
     }
 
     @Override
-    public void connected(SampleClient person, InetSocketAddress node, boolean resumed) {
+    public void connected(SimulatedXmppClient person, InetSocketAddress node, boolean resumed) {
         journal.accept(person.name() + (resumed ? " resumed at " : " has logged in at ") + BridgeTraffic.text(node));
         if (!resumed) {
             newLogins.incrementAndGet();
@@ -237,12 +241,12 @@ public final class UserTraffic implements SampleClient.Listener, AutoCloseable {
     }
 
     @Override
-    public void disconnected(SampleClient person, InetSocketAddress node, String why) {
+    public void disconnected(SimulatedXmppClient person, InetSocketAddress node, String why) {
         journal.accept(person.name() + " lost " + BridgeTraffic.text(node) + ": " + why);
     }
 
     @Override
-    public void message(SampleClient person, ReceivedStanza message) {
+    public void message(SimulatedXmppClient person, ReceivedStanza message) {
         inFlight.remove(message.attribute("from") + " " + person.jid(), String.valueOf(message.attribute("id")));
         MessageFlow exchange = exchanges.get(message.attribute("from") + " " + person.jid());
         if (exchange != null) {
@@ -251,7 +255,7 @@ public final class UserTraffic implements SampleClient.Listener, AutoCloseable {
     }
 
     @Override
-    public void returned(SampleClient person, String to, String id) {
+    public void returned(SimulatedXmppClient person, String to, String id) {
         paths(person, to).forEach(path -> inFlight.remove(path, id));
         MessageFlow exchange = exchanges.get(person.jid() + " " + to);
         if (exchange != null) {
@@ -262,7 +266,7 @@ public final class UserTraffic implements SampleClient.Listener, AutoCloseable {
     }
 
     @Override
-    public void left(SampleClient person, String from) {
+    public void left(SimulatedXmppClient person, String from) {
         if (from.startsWith(room + "/")) {
             left.incrementAndGet();
         }
@@ -271,7 +275,7 @@ public final class UserTraffic implements SampleClient.Listener, AutoCloseable {
     @Override
     public void close() {
         stopSending();
-        people.values().forEach(SampleClient::close);
+        people.values().forEach(SimulatedXmppClient::close);
         timer.shutdownNow();
     }
 }

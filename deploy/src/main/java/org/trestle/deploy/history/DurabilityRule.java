@@ -51,7 +51,7 @@ final class DurabilityRule extends HistoryRule {
     }
 
     private void read(HistoryEvent event) {
-        Ranges ranges = Ranges.parse(event.argument(0));
+        NumberRangeSet ranges = NumberRangeSet.parse(event.argument(0));
         known.forEach((number, origin) -> {
             if (!ranges.contains(number) && missed.putIfAbsent(number, event) == null) {
                 reportViolation("value " + number + " is not on " + event.node(), origin, event);

@@ -9,7 +9,7 @@ import java.util.Locale;
 
 /** The result of checking a history: the rules that hold, and the lines that violate the others. */
 public final class HistoryVerdict {
-    private final DoubleFailures failures = new DoubleFailures();
+    private final DoubleNodeFailureDetector failures = new DoubleNodeFailureDetector();
     private final NoLossRule lost = new NoLossRule(failures);
     private final SessionSurvivalRule sessions = new SessionSurvivalRule(failures);
     private final NoDuplicatesRule duplicates = new NoDuplicatesRule();

@@ -7,15 +7,15 @@ import java.util.Set;
 
 /**
  * Checks that every message that the server has acknowledged is delivered or returned with an error. The only exception
- * is a direct message to a session that was affected by {@linkplain DoubleFailures the failure of two nodes}.
+ * is a direct message to a session that was affected by {@linkplain DoubleNodeFailureDetector the failure of two nodes}.
  */
 final class NoLossRule extends HistoryRule {
-    private final DoubleFailures failures;
+    private final DoubleNodeFailureDetector failures;
     private final Map<MessageKey, HistoryEvent> acknowledged = new LinkedHashMap<>();
     private final Set<MessageKey> arrived = new HashSet<>();
     private int exempted;
 
-    NoLossRule(DoubleFailures failures) {
+    NoLossRule(DoubleNodeFailureDetector failures) {
         super("an acknowledged message is delivered or returned");
         this.failures = failures;
     }

@@ -7,14 +7,14 @@ import java.util.Map;
 
 /**
  * Checks that a resumable session survives every fault and maintenance operation, and that rooms do not report its user
- * as having left. The only exception is a session on a node that failed in a {@linkplain DoubleFailures double
+ * as having left. The only exception is a session on a node that failed in a {@linkplain DoubleNodeFailureDetector double
  * failure}. Clients that share a JID are not checked, because they replace each other's sessions.
  */
 final class SessionSurvivalRule extends HistoryRule {
     /** A lost session: the event in which it was last bound or resumed, and the new login that replaced it. */
     private record Loss(HistoryEvent lastSeen, HistoryEvent login) {}
 
-    private final DoubleFailures failures;
+    private final DoubleNodeFailureDetector failures;
     private final Map<String, HistoryEvent> lastSeen = new HashMap<>();
     private final List<Loss> losses = new ArrayList<>();
     private final List<HistoryEvent> departures = new ArrayList<>();
@@ -27,7 +27,7 @@ final class SessionSurvivalRule extends HistoryRule {
 
     private int exempted;
 
-    SessionSurvivalRule(DoubleFailures failures) {
+    SessionSurvivalRule(DoubleNodeFailureDetector failures) {
         super("resumable sessions survive, and rooms see no involuntary departure");
         this.failures = failures;
     }

@@ -41,18 +41,18 @@ final class BarChartTest {
         return results;
     }
 
-    private static void assertTidy(Picture picture, String which) {
+    private static void assertTidy(SvgImage picture, String which) {
         for (int i = 0; i < picture.shapes().size(); i++) {
-            Picture.Shape shape = picture.shapes().get(i);
-            Picture.Box box = shape.box();
+            SvgImage.Shape shape = picture.shapes().get(i);
+            SvgImage.Box box = shape.box();
             assertTrue(
                     box.left() >= 0
                             && box.top() >= 0
                             && box.right() <= picture.width()
                             && box.bottom() <= picture.height(),
                     () -> which + ": clipped: " + shape);
-            for (Picture.Shape other : picture.shapes().subList(0, i)) {
-                boolean onItsBar = shape instanceof Picture.Stroke && !(other instanceof Picture.Text);
+            for (SvgImage.Shape other : picture.shapes().subList(0, i)) {
+                boolean onItsBar = shape instanceof SvgImage.Stroke && !(other instanceof SvgImage.Text);
                 assertTrue(onItsBar || !box.overlaps(other.box()), () -> which + ": " + shape + " is over " + other);
             }
         }
@@ -62,7 +62,7 @@ final class BarChartTest {
     void nothingIsClippedOrOverlapsText() {
         for (int seed = 0; seed < 60; seed++) {
             Random random = new Random(seed);
-            Picture picture = BarChart.picture(LONG, results(random, 1 + random.nextInt(5)));
+            SvgImage picture = BarChart.picture(LONG, results(random, 1 + random.nextInt(5)));
             assertTidy(picture, "seed " + seed);
         }
     }
@@ -76,11 +76,11 @@ final class BarChartTest {
                 results.row("single packets", "CPU µs/packet", List.of(PerformanceTarget.atMost("Trestle", 5)));
         row.add("Trestle", new Workload.Sample(2.5, ""));
         row.add("coturn 4.6.1", new Workload.Sample(10, ""));
-        Picture picture = BarChart.picture("Costs", results);
-        List<Picture.Bar> bars = of(picture, Picture.Bar.class);
-        List<Picture.Stroke> strokes = of(picture, Picture.Stroke.class);
-        Picture.Bar ours = bars.get(2);
-        Picture.Bar theirs = bars.get(3);
+        SvgImage picture = BarChart.picture("Costs", results);
+        List<SvgImage.Bar> bars = of(picture, SvgImage.Bar.class);
+        List<SvgImage.Stroke> strokes = of(picture, SvgImage.Stroke.class);
+        SvgImage.Bar ours = bars.get(2);
+        SvgImage.Bar theirs = bars.get(3);
         assertEquals(theirs.width() / 4.0, ours.width(), 0.5);
         assertEquals(ours.x() + theirs.width() / 2.0, strokes.get(1).middle(), 0.5);
         assertTrue(ours.color() != theirs.color(), "two colors");
@@ -96,8 +96,8 @@ final class BarChartTest {
                         "2.50",
                         "coturn 4.6.1",
                         "10.0"),
-                of(picture, Picture.Text.class).stream()
-                        .map(Picture.Text::content)
+                of(picture, SvgImage.Text.class).stream()
+                        .map(SvgImage.Text::content)
                         .filter(words -> !words.startsWith("One round") && !words.equals("scale."))
                         .toList());
     }
@@ -110,8 +110,8 @@ final class BarChartTest {
         }
         assertEquals(
                 List.of(0, 1, 2, 3),
-                of(BarChart.picture("Costs", results), Picture.Bar.class).stream()
-                        .map(Picture.Bar::color)
+                of(BarChart.picture("Costs", results), SvgImage.Bar.class).stream()
+                        .map(SvgImage.Bar::color)
                         .toList());
     }
 
@@ -123,7 +123,7 @@ final class BarChartTest {
         assertFalse(TextWidth.cut("coturn 4.6.1", 14, false, 50).endsWith("1"));
     }
 
-    private static <T extends Picture.Shape> List<T> of(Picture picture, Class<T> kind) {
+    private static <T extends SvgImage.Shape> List<T> of(SvgImage picture, Class<T> kind) {
         return picture.shapes().stream()
                 .filter(kind::isInstance)
                 .map(kind::cast)

@@ -16,13 +16,13 @@ import org.trestle.deploy.bench.federation.FederationBench;
 final class PublishedPagesTest {
     private static final Path DOCS = Path.of("..", "docs", "bench");
 
-    static List<BenchmarkPage> pages() {
+    static List<ComparisonBenchmark> pages() {
         return List.of(ConferenceBench.PAGE, ArchiveBench.PAGE, FederationBench.PAGE);
     }
 
     @ParameterizedTest
     @MethodSource("pages")
-    void thePageAndTheChartMatchTheRawResults(BenchmarkPage page, @TempDir Path directory) throws IOException {
+    void thePageAndTheChartMatchTheRawResults(ComparisonBenchmark page, @TempDir Path directory) throws IOException {
         page.write(directory, BenchmarkRunner.read(DOCS, page.name()));
         for (String extension : List.of(".md", ".svg", ".tsv")) {
             String file = page.name() + extension;

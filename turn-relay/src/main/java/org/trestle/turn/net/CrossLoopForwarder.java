@@ -6,18 +6,18 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
-import org.trestle.turn.relay.ClientLeg;
+import org.trestle.turn.relay.CrossLoopRequestForwarder;
 import org.trestle.turn.relay.FiveTuple;
 import org.trestle.turn.relay.PeerConnection;
-import org.trestle.turn.relay.SiblingRelays;
 import org.trestle.turn.relay.Transport;
+import org.trestle.turn.relay.TurnClientTransport;
 
 /**
  * Forwards a client's messages to the {@code Relay} instance of another event loop. On the target loop, a proxy object
- * stands in for the client's connection ({@link ClientLeg}) and sends replies through that connection. As long as the
+ * stands in for the client's connection ({@link TurnClientTransport}) and sends replies through that connection. As long as the
  * proxy has an allocation, all later messages from the client are forwarded too.
  */
-final class CrossLoopForwarder implements SiblingRelays {
+final class CrossLoopForwarder implements CrossLoopRequestForwarder {
 
     /**
      * The client proxies that have an allocation, by the client's five-tuple. Until the client's own event loop learns
@@ -33,7 +33,7 @@ final class CrossLoopForwarder implements SiblingRelays {
     }
 
     @Override
-    public boolean forward(int index, ClientLeg leg, ByteBuf message) {
+    public boolean forward(int index, TurnClientTransport leg, ByteBuf message) {
         List<RelayLoop> all = loops;
         if (index >= all.size() || !(leg instanceof ForwardableLeg from)) {
             return false;
@@ -55,13 +55,13 @@ final class CrossLoopForwarder implements SiblingRelays {
     }
 
     /** Represents a client's connection on the event loop to which its messages are forwarded. */
-    static final class ProxyLeg extends ClientLeg {
-        private final ClientLeg leg;
+    static final class ProxyLeg extends TurnClientTransport {
+        private final TurnClientTransport leg;
         private final ForwardableLeg from;
         private final RelayLoop targetLoop;
         private final Map<FiveTuple, ProxyLeg> legs;
 
-        ProxyLeg(ClientLeg leg, ForwardableLeg from, RelayLoop targetLoop, Map<FiveTuple, ProxyLeg> legs) {
+        ProxyLeg(TurnClientTransport leg, ForwardableLeg from, RelayLoop targetLoop, Map<FiveTuple, ProxyLeg> legs) {
             super(leg.fiveTuple());
             this.leg = leg;
             this.from = from;

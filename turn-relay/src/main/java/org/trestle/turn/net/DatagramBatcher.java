@@ -36,8 +36,8 @@ public final class DatagramBatcher {
 
     private final IoEventLoop executor;
     private final NetCounters counters;
-    private final PacketMemory memory = new PacketMemory();
-    private final DatagramHeaders in = new DatagramHeaders(PacketMemory.SLOTS, PacketMemory.SLOTS);
+    private final DatagramReceiveBuffer memory = new DatagramReceiveBuffer();
+    private final DatagramHeaders in = new DatagramHeaders(DatagramReceiveBuffer.SLOTS, DatagramReceiveBuffer.SLOTS);
     private final DatagramHeaders out = new DatagramHeaders(MAX_MESSAGES, MAX_IOVECS);
     private final DatagramHeaders one = new DatagramHeaders(1, 1);
     private final int[] firstEntry = new int[MAX_MESSAGES];
@@ -48,15 +48,15 @@ public final class DatagramBatcher {
     private final Runnable endOfIteration = this::endOfIteration;
     private @Nullable UdpSocket[] dirty = new UdpSocket[64];
     private int dirtyCount;
-    private @Nullable StreamLeg[] dirtyLegs = new StreamLeg[64];
+    private @Nullable TcpClientTransport[] dirtyLegs = new TcpClientTransport[64];
     private int dirtyLegCount;
     private boolean scheduled;
 
     public DatagramBatcher(IoEventLoop executor, NetCounters counters) {
         this.executor = executor;
         this.counters = counters;
-        for (int i = 0; i < PacketMemory.SLOTS; i++) {
-            in.setIovec(i, memory.address(PacketMemory.slot(i)), PacketMemory.SLOT_BYTES);
+        for (int i = 0; i < DatagramReceiveBuffer.SLOTS; i++) {
+            in.setIovec(i, memory.address(DatagramReceiveBuffer.slot(i)), DatagramReceiveBuffer.SLOT_BYTES);
         }
     }
 
@@ -68,7 +68,7 @@ public final class DatagramBatcher {
         return counters;
     }
 
-    PacketMemory memory() {
+    DatagramReceiveBuffer memory() {
         return memory;
     }
 
@@ -98,7 +98,7 @@ public final class DatagramBatcher {
     }
 
     /** Schedules a flush of a connection at the end of the loop iteration. */
-    void dirty(StreamLeg leg) {
+    void dirty(TcpClientTransport leg) {
         if (dirtyLegCount == dirtyLegs.length) {
             dirtyLegs = Arrays.copyOf(dirtyLegs, 2 * dirtyLegCount);
         }
@@ -118,7 +118,7 @@ public final class DatagramBatcher {
         sendAll();
         memory.clear();
         for (int i = 0; i < dirtyLegCount; i++) {
-            StreamLeg leg = dirtyLegs[i];
+            TcpClientTransport leg = dirtyLegs[i];
             dirtyLegs[i] = null;
             if (leg != null) {
                 leg.flush();
@@ -141,7 +141,7 @@ public final class DatagramBatcher {
     }
 
     /**
-     * Allocates {@code bytes}, at most {@link PacketMemory#SLOT_BYTES}, which remain valid until the end of the loop
+     * Allocates {@code bytes}, at most {@link DatagramReceiveBuffer#SLOT_BYTES}, which remain valid until the end of the loop
      * iteration. Must not be called while a received datagram is being processed.
      */
     int allocate(int bytes) {

@@ -19,7 +19,7 @@ final class DtlsListener implements UdpSocket.Receiver {
 
     private final RelayLoop loop;
     private final UdpClientListener port;
-    private final LegMap<DtlsLeg> legs;
+    private final ClientTransportMap<DtlsClientTransport> legs;
     private final DtlsHelloRateLimiter limit;
     private final DtlsEngine.ScratchBuffer room = new DtlsEngine.ScratchBuffer();
     private int handshakes;
@@ -27,7 +27,7 @@ final class DtlsListener implements UdpSocket.Receiver {
     DtlsListener(RelayLoop loop, UdpClientListener port, long secret) {
         this.loop = loop;
         this.port = port;
-        this.legs = new LegMap<>(secret);
+        this.legs = new ClientTransportMap<>(secret);
         this.limit = new DtlsHelloRateLimiter(loop.limits().dtlsHellosPerSecond(), secret, System.nanoTime());
     }
 
@@ -37,7 +37,7 @@ final class DtlsListener implements UdpSocket.Receiver {
         if (tls == null) {
             return;
         }
-        DtlsLeg leg = legs.get(high, low, clientPort);
+        DtlsClientTransport leg = legs.get(high, low, clientPort);
         if (leg != null) {
             leg.received(view);
             return;
@@ -83,7 +83,8 @@ final class DtlsListener implements UdpSocket.Receiver {
             loop.counters().add(refused, 1);
             return;
         }
-        DtlsLeg leg = new DtlsLeg(new FiveTuple(client, port.server(), Transport.DTLS), this, engine, loop.datagrams());
+        DtlsClientTransport leg = new DtlsClientTransport(
+                new FiveTuple(client, port.server(), Transport.DTLS), this, engine, loop.datagrams());
         legs.put(client.high(), client.low(), client.port(), leg);
         handshakes++;
         loop.handshakeBegins(leg);
@@ -112,20 +113,20 @@ final class DtlsListener implements UdpSocket.Receiver {
         return loop;
     }
 
-    void established(DtlsLeg leg) {
+    void established(DtlsClientTransport leg) {
         handshakes--;
         loop.established(leg);
     }
 
     /** Closes the sessions of all clients and notifies them. */
     void close() {
-        legs.forEach(DtlsLeg::close);
+        legs.forEach(DtlsClientTransport::close);
     }
 
     /** Removes a client whose session has been closed. */
-    void remove(DtlsLeg leg, boolean wasEstablished) {
+    void remove(DtlsClientTransport leg, boolean wasEstablished) {
         TransportAddress client = leg.fiveTuple().client();
-        @Nullable DtlsLeg known = legs.get(client.high(), client.low(), client.port());
+        @Nullable DtlsClientTransport known = legs.get(client.high(), client.low(), client.port());
         if (known == leg) {
             legs.remove(client.high(), client.low(), client.port());
             if (!wasEstablished) {

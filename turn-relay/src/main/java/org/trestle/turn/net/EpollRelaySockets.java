@@ -16,9 +16,9 @@ import java.net.InetSocketAddress;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.trestle.turn.relay.Relay;
-import org.trestle.turn.relay.RelayListener;
 import org.trestle.turn.relay.RelaySocket;
 import org.trestle.turn.relay.RelaySockets;
+import org.trestle.turn.relay.TcpRelayListenSocket;
 import org.trestle.turn.stun.AddressFamily;
 import org.trestle.turn.stun.TransportAddress;
 
@@ -76,7 +76,7 @@ final class EpollRelaySockets implements RelaySockets {
     }
 
     @Override
-    public @Nullable RelayListener listen(AddressFamily family, int port) {
+    public @Nullable TcpRelayListenSocket listen(AddressFamily family, int port) {
         InetAddress address = address(family);
         if (address == null) {
             return null;
@@ -96,7 +96,7 @@ final class EpollRelaySockets implements RelaySockets {
     }
 
     @Override
-    public void connect(RelayListener from, TransportAddress peer, ConnectCallback outcome) {
+    public void connect(TcpRelayListenSocket from, TransportAddress peer, ConnectCallback outcome) {
         TcpRelayListener listener = (TcpRelayListener) from;
         EpollSocketChannel channel = new EpollSocketChannel(netty(peer.family()));
         channel.config().setReuseAddress(true);
@@ -156,7 +156,7 @@ final class EpollRelaySockets implements RelaySockets {
     }
 
     /** A listening TCP socket in the relay port range. */
-    private static final class TcpRelayListener extends RelayListener {
+    private static final class TcpRelayListener extends TcpRelayListenSocket {
         private final InetAddress address;
         private final Channel channel;
 

@@ -23,8 +23,8 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.turn.relay.CrossLoopRequestForwarder;
 import org.trestle.turn.relay.Relay;
-import org.trestle.turn.relay.SiblingRelays;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
@@ -48,11 +48,11 @@ final class RelayLoop {
     private final Relay relay;
     private final long secret;
     private final DeadlineQueue<Channel> handshakes;
-    private final DeadlineQueue<StreamLeg> unauthenticated;
-    private final DeadlineQueue<DtlsLeg> dtlsHandshakes;
-    private final DeadlineQueue<DtlsLeg> dtlsUnauthenticated;
+    private final DeadlineQueue<TcpClientTransport> unauthenticated;
+    private final DeadlineQueue<DtlsClientTransport> dtlsHandshakes;
+    private final DeadlineQueue<DtlsClientTransport> dtlsUnauthenticated;
     private final RecentConnections<Channel> recentStreams;
-    private final RecentConnections<DtlsLeg> recentDtls;
+    private final RecentConnections<DtlsClientTransport> recentDtls;
     private final ConnectionBufferBudget buffers;
     private final EpollRelaySockets sockets;
     private final Map<InetSocketAddress, UdpClientListener> udp = new HashMap<>();
@@ -87,7 +87,7 @@ final class RelayLoop {
     record Shared(
             RelayConnectionLimiter connections,
             RelayServer.DependencyFactory dependencyFactory,
-            SiblingRelays neighbours,
+            CrossLoopRequestForwarder neighbours,
             SecureRandom random) {}
 
     IoEventLoop executor() {
@@ -257,9 +257,9 @@ final class RelayLoop {
         return refused;
     }
 
-    void handshakeBegins(DtlsLeg leg) {
+    void handshakeBegins(DtlsClientTransport leg) {
         dtlsHandshakes.start(leg, System.nanoTime());
-        DtlsLeg oldest = recentDtls.add(leg);
+        DtlsClientTransport oldest = recentDtls.add(leg);
         if (oldest != null && !oldest.isRetained()) {
             counters.add(NetCounters.Count.DISPLACED, 1);
             oldest.close();
@@ -270,12 +270,12 @@ final class RelayLoop {
      * Starts the timeout for creating an allocation, after a DTLS client has completed its handshake or lost its
      * allocation.
      */
-    void established(DtlsLeg leg) {
+    void established(DtlsClientTransport leg) {
         dtlsHandshakes.stop(leg);
         dtlsUnauthenticated.start(leg, System.nanoTime());
     }
 
-    void ended(DtlsLeg leg) {
+    void ended(DtlsClientTransport leg) {
         recentDtls.remove(leg);
         dtlsHandshakes.stop(leg);
         dtlsUnauthenticated.stop(leg);
@@ -296,7 +296,7 @@ final class RelayLoop {
     }
 
     /** Starts the timeout within which the client must create an allocation. */
-    void unauthenticated(StreamLeg leg) {
+    void unauthenticated(TcpClientTransport leg) {
         unauthenticated.start(leg, System.nanoTime());
     }
 
@@ -354,7 +354,7 @@ final class RelayLoop {
             }
         }
         tickDtls(now);
-        for (StreamLeg leg : unauthenticated.expired(now)) {
+        for (TcpClientTransport leg : unauthenticated.expired(now)) {
             if (!leg.isRetained()) {
                 counters.add(NetCounters.Count.UNAUTHENTICATED_TOO_LONG, 1);
                 leg.close();
@@ -363,12 +363,12 @@ final class RelayLoop {
     }
 
     private void tickDtls(long now) {
-        for (DtlsLeg leg : dtlsHandshakes.expired(now)) {
+        for (DtlsClientTransport leg : dtlsHandshakes.expired(now)) {
             counters.add(NetCounters.Count.HANDSHAKE_TOO_SLOW, 1);
             leg.close();
         }
-        dtlsHandshakes.all().forEach(DtlsLeg::retransmit);
-        for (DtlsLeg leg : dtlsUnauthenticated.expired(now)) {
+        dtlsHandshakes.all().forEach(DtlsClientTransport::retransmit);
+        for (DtlsClientTransport leg : dtlsUnauthenticated.expired(now)) {
             if (!leg.isRetained()) {
                 counters.add(NetCounters.Count.UNAUTHENTICATED_TOO_LONG, 1);
                 leg.close();

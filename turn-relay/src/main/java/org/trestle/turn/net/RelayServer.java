@@ -26,10 +26,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
+import org.trestle.turn.relay.CrossLoopRequestForwarder;
 import org.trestle.turn.relay.Relay;
 import org.trestle.turn.relay.RelayCounters;
 import org.trestle.turn.relay.RelaySockets;
-import org.trestle.turn.relay.SiblingRelays;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
@@ -49,7 +49,8 @@ public final class RelayServer {
          * @param sockets the peer-facing sockets, for {@link Relay.Dependencies#sockets()}
          * @param neighbours the value for {@link Relay.Dependencies#neighbours()}
          */
-        Relay.Dependencies of(int loop, RelaySockets sockets, SiblingRelays neighbours, IoEventLoop executor);
+        Relay.Dependencies of(
+                int loop, RelaySockets sockets, CrossLoopRequestForwarder neighbours, IoEventLoop executor);
     }
 
     private final EventLoopGroup group;

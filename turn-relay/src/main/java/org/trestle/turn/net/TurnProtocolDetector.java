@@ -123,7 +123,7 @@ final class TurnProtocolDetector extends ByteToMessageDecoder {
 
     private void serve(ChannelHandlerContext ctx) {
         FiveTuple tuple = new FiveTuple(client, server, encrypted ? Transport.TLS : Transport.TCP);
-        StreamLeg leg = new StreamLeg(
+        TcpClientTransport leg = new TcpClientTransport(
                 tuple, ctx.channel(), loop.datagrams(), loop.limits().writeBufferBytes());
         loop.unauthenticated(leg);
         TurnStreamDecoder stream = new TurnStreamDecoder(loop, loop.relay(), leg);

@@ -18,17 +18,17 @@ final class TurnStreamDecoder extends ChannelInboundHandlerAdapter {
 
     private final RelayLoop loop;
     private final Relay relay;
-    private final StreamLeg leg;
+    private final TcpClientTransport leg;
     private @Nullable ByteBuf remainder;
     private boolean spliced;
 
-    TurnStreamDecoder(RelayLoop loop, Relay relay, StreamLeg leg) {
+    TurnStreamDecoder(RelayLoop loop, Relay relay, TcpClientTransport leg) {
         this.loop = loop;
         this.relay = relay;
         this.leg = leg;
     }
 
-    StreamLeg leg() {
+    TcpClientTransport leg() {
         return leg;
     }
 
@@ -59,7 +59,7 @@ final class TurnStreamDecoder extends ChannelInboundHandlerAdapter {
      */
     private void decodeChunk(ChannelHandlerContext ctx, ByteBuf in) {
         int held = remainder == null ? 0 : remainder.readableBytes();
-        int size = Math.min(in.readableBytes(), PacketMemory.SLOT_BYTES - held);
+        int size = Math.min(in.readableBytes(), DatagramReceiveBuffer.SLOT_BYTES - held);
         int at = loop.datagrams().allocate(held + size);
         ByteBuf view = loop.datagrams().memory().bytes();
         if (remainder != null) {

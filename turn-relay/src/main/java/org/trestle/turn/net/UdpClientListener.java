@@ -5,23 +5,23 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
-import org.trestle.turn.relay.ClientLeg;
 import org.trestle.turn.relay.FiveTuple;
 import org.trestle.turn.relay.PeerConnection;
 import org.trestle.turn.relay.Relay;
 import org.trestle.turn.relay.Transport;
+import org.trestle.turn.relay.TurnClientTransport;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
  * One event loop's socket on a client-facing UDP port. For each datagram, it looks up the object that represents the
- * sending client ({@code ClientLeg}). It keeps no state for clients without an allocation.
+ * sending client ({@code TurnClientTransport}). It keeps no state for clients without an allocation.
  */
 final class UdpClientListener implements UdpSocket.Receiver {
 
     private final Relay relay;
     private final UdpSocket socket;
     private final TransportAddress server;
-    private final LegMap<UdpLeg> legs;
+    private final ClientTransportMap<UdpLeg> legs;
     private @Nullable DtlsListener dtls;
 
     UdpClientListener(
@@ -30,7 +30,7 @@ final class UdpClientListener implements UdpSocket.Receiver {
         this.relay = relay;
         this.socket = UdpSocket.open(loop, local, options, this);
         this.server = TransportAddress.of(socket.localAddress());
-        this.legs = new LegMap<>(secret);
+        this.legs = new ClientTransportMap<>(secret);
     }
 
     InetSocketAddress localAddress() {
@@ -93,7 +93,7 @@ final class UdpClientListener implements UdpSocket.Receiver {
     }
 
     /** A UDP client of this port. */
-    static final class UdpLeg extends ClientLeg implements CrossLoopForwarder.ForwardableLeg {
+    static final class UdpLeg extends TurnClientTransport implements CrossLoopForwarder.ForwardableLeg {
         private final UdpClientListener clients;
         private final TransportAddress client;
         private CrossLoopForwarder.@Nullable ProxyLeg forwardTo;

@@ -14,7 +14,7 @@ final class UdpSocketReader {
     private static final int READS_PER_EVENT = 4;
 
     /**
-     * The maximum number of {@link PacketMemory} slots needed to split one coalesced read (UDP_GRO) into datagrams. The
+     * The maximum number of {@link DatagramReceiveBuffer} slots needed to split one coalesced read (UDP_GRO) into datagrams. The
      * slots must hold up to 64 KiB of data, plus free space for a header in front of each datagram.
      */
     private static final int MAX_SPLIT_SLOTS = 6;
@@ -98,7 +98,7 @@ final class UdpSocketReader {
                 lastPort = port;
                 lastLow = low;
             }
-            int at = PacketMemory.slot(i);
+            int at = DatagramReceiveBuffer.slot(i);
             view.setIndex(at, at + in.length(i));
             receiver.received(view, DatagramBatcher.high(sender, senderLength), low, port);
         }
@@ -155,7 +155,7 @@ final class UdpSocketReader {
         long low = DatagramBatcher.low(sender, senderLength);
         int port = in.senderPort(slot);
         int segment = in.segment(slot);
-        int start = PacketMemory.slot(slot);
+        int start = DatagramReceiveBuffer.slot(slot);
         if (segment == 0 || segment >= length) {
             view.setIndex(start, start + length);
             receiver.received(view, high, low, port);
@@ -173,12 +173,12 @@ final class UdpSocketReader {
                 if (copyOffset == 0 || copyOffset + size > end) {
                     int next = loop.memory().used();
                     loop.memory().markUsed(1);
-                    copyOffset = PacketMemory.slot(next);
-                    end = copyOffset + PacketMemory.SLOT_BYTES;
+                    copyOffset = DatagramReceiveBuffer.slot(next);
+                    end = copyOffset + DatagramReceiveBuffer.SLOT_BYTES;
                 }
                 view.setBytes(copyOffset, view, at, size);
                 at = copyOffset;
-                copyOffset += size + PacketMemory.HEADROOM + PADDING;
+                copyOffset += size + DatagramReceiveBuffer.HEADROOM + PADDING;
             }
             view.setIndex(at, at + size);
             receiver.received(view, high, low, port);

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.turn.relay.HeldPorts;
 import org.trestle.turn.relay.PeerPolicy;
+import org.trestle.turn.relay.RelayPortUsage;
 import org.trestle.turn.stun.AddressFamily;
 import org.trestle.turn.stun.TransportAddress;
 
@@ -46,7 +46,7 @@ public final class PeerRules implements PeerPolicy {
             Set<InetAddress> own,
             Set<InetAddress> relayed,
             Set<Integer> listening,
-            HeldPorts held) {
+            RelayPortUsage held) {
         public Settings {
             allow = List.copyOf(allow);
             deny = List.copyOf(deny);

@@ -18,7 +18,7 @@ public final class Allocation {
     private final int transactionHigh;
     private final long transactionLow;
 
-    ClientLeg leg;
+    TurnClientTransport leg;
     /** The time at which the last of its relayed addresses expires. */
     long expiresAt;
 
@@ -34,7 +34,7 @@ public final class Allocation {
     RelaySocket ipv6;
 
     @Nullable
-    RelayListener listener;
+    TcpRelayListenSocket listener;
 
     @Nullable
     TransportAddress relayed;

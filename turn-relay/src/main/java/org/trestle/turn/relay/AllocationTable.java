@@ -59,7 +59,7 @@ final class AllocationTable {
     }
 
     /** Moves {@code allocation} to another five-tuple (RFC 8016). */
-    void move(Allocation allocation, ClientLeg leg) {
+    void move(Allocation allocation, TurnClientTransport leg) {
         counters.add(allocation.leg.fiveTuple().transport(), -1);
         counters.add(leg.fiveTuple().transport(), 1);
         detach(allocation);
@@ -164,7 +164,7 @@ final class AllocationTable {
         }
     }
 
-    private static void attach(Allocation allocation, ClientLeg leg) {
+    private static void attach(Allocation allocation, TurnClientTransport leg) {
         allocation.leg = leg;
         leg.allocation = allocation;
         leg.retained();

@@ -3,4 +3,4 @@ package org.trestle.turn.relay;
 import org.trestle.turn.stun.StunMessage;
 
 /** A request whose sender has been authenticated. The message is valid until the handler returns. */
-record AuthenticatedRequest(ClientLeg leg, StunMessage message, VerifiedCredential proof) {}
+record AuthenticatedRequest(TurnClientTransport leg, StunMessage message, VerifiedCredential proof) {}

@@ -50,7 +50,7 @@ final class MediaForwarder {
     }
 
     /** Handles ChannelData from a client and takes ownership of {@code message}. */
-    void channelData(ClientLeg leg, ByteBuf message) {
+    void channelData(TurnClientTransport leg, ByteBuf message) {
         Allocation allocation = leg.allocation;
         DropReason drop = allocation == null ? DropReason.NO_ALLOCATION : forward(allocation, message);
         if (drop != null) {
@@ -110,7 +110,7 @@ final class MediaForwarder {
     }
 
     /** Handles a parsed Send indication and takes ownership of {@code bytes}, the buffer that contains it. */
-    void send(ClientLeg leg, StunMessage message, ByteBuf bytes) {
+    void send(TurnClientTransport leg, StunMessage message, ByteBuf bytes) {
         Allocation allocation = leg.allocation;
         DropReason drop = allocation == null ? DropReason.NO_ALLOCATION : forward(allocation, message, bytes);
         if (drop != null) {
@@ -185,7 +185,7 @@ final class MediaForwarder {
         allocation.bytesToClient += length;
         counters.add(Count.PACKETS_TO_CLIENT, 1);
         counters.add(Count.BYTES_TO_CLIENT, length);
-        ClientLeg leg = allocation.leg;
+        TurnClientTransport leg = allocation.leg;
         if (binding != null && binding.isAlive(now)) {
             leg.send(
                     channelData(binding.number, payload, length, leg.transport().isStream()));

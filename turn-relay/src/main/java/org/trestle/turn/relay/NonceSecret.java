@@ -4,7 +4,7 @@ import java.security.SecureRandom;
 
 /**
  * The secret that lets the relays of all event loops verify each other's nonces. A request may arrive on one loop and
- * be forwarded to another ({@link SiblingRelays}). The nonce keys are derived from this secret and rotate over time.
+ * be forwarded to another ({@link CrossLoopRequestForwarder}). The nonce keys are derived from this secret and rotate over time.
  */
 public final class NonceSecret {
     private final byte[] bytes = new byte[32];

@@ -13,7 +13,7 @@ import org.trestle.turn.stun.AddressFamily;
  * UDP and TCP, and IPv4 and IPv6, share one set of numbers, and the pool records the transport and family of each port
  * in use.
  */
-public final class PortPool implements HeldPorts {
+public final class PortPool implements RelayPortUsage {
     /** The result if no port is free. */
     public static final int NONE = -1;
 

@@ -18,7 +18,7 @@ import org.trestle.turn.stun.TurnFraming;
 
 /**
  * The TURN protocol logic of one event loop. All calls must come from that loop. It receives bytes from clients and
- * peers and sends through {@link ClientLeg} and {@link RelaySocket}. No input causes an exception.
+ * peers and sends through {@link TurnClientTransport} and {@link RelaySocket}. No input causes an exception.
  *
  * <p>The media path allocates no objects: ChannelData finds its binding by number, a peer's datagram finds its
  * permission by address, and the ChannelData header is written into the headroom before the payload.
@@ -43,7 +43,7 @@ public final class Relay {
             PeerPolicy peers,
             RelayQuotas quotas,
             AlternateServers alternates,
-            SiblingRelays neighbours,
+            CrossLoopRequestForwarder neighbours,
             RelayEventListener events,
             RelayClock clock,
             ByteBufAllocator allocator) {}
@@ -83,8 +83,8 @@ public final class Relay {
     private final TcpPeerHandler tcpPeers;
     private final AllocateHandler allocate;
     private final RefreshHandler refresh;
-    private final PeerHandler peers;
-    private DirectRoutes routes = DirectRoutes.NONE;
+    private final PermissionChannelBindHandler peers;
+    private NatBypassRoutes routes = NatBypassRoutes.NONE;
 
     /**
      * @param index the index of this event loop among those that share the ports, 0 to 255
@@ -108,7 +108,7 @@ public final class Relay {
         answers = new TurnResponder(dependencies, counters, nonces, limit, integrity);
         authenticator = new TurnAuthenticator(dependencies, nonces, integrity, answers);
         media = new MediaForwarder(dependencies, counters, known, random.nextLong());
-        peers = new PeerHandler(dependencies, answers);
+        peers = new PermissionChannelBindHandler(dependencies, answers);
         tcpPeers = new TcpPeerHandler(index, random, dependencies, counters, answers, peers);
         allocations = new AllocationTable(dependencies, counters, endpoints, tcpPeers);
         reservations = new PortReservations(index, random, endpoints, dependencies.quotas());
@@ -128,7 +128,7 @@ public final class Relay {
      * Handles one complete message from a client: a datagram, or one stream frame as delimited by
      * {@link org.trestle.turn.stun.TurnFraming#frameLength}. Takes ownership of {@code bytes}.
      */
-    public void fromClient(ClientLeg leg, ByteBuf bytes) {
+    public void fromClient(TurnClientTransport leg, ByteBuf bytes) {
         if (bytes.isReadable() && TurnFraming.isChannelData(bytes.getByte(bytes.readerIndex()))) {
             media.channelData(leg, bytes);
             return;
@@ -157,7 +157,7 @@ public final class Relay {
      * Handles bytes that are not a valid RFC 8489 message. They are either a classic STUN Binding request or are
      * dropped.
      */
-    private void handleUnparsable(ClientLeg leg, ByteBuf bytes) {
+    private void handleUnparsable(TurnClientTransport leg, ByteBuf bytes) {
         if (message.readClassicBinding(bytes)) {
             counters.add(RelayCounters.Count.REQUESTS, 1);
             answers.binding(leg, message, known);
@@ -180,7 +180,7 @@ public final class Relay {
      * Handles a message that has more attributes than the parser reads. A request is answered with an error that has no
      * MESSAGE-INTEGRITY, because the request could not be authenticated without its remaining attributes.
      */
-    private void handleTooManyAttributes(ClientLeg leg) {
+    private void handleTooManyAttributes(TurnClientTransport leg) {
         if (message.messageClass() == StunClass.REQUEST) {
             counters.add(RelayCounters.Count.REQUESTS, 1);
             answers.refuseUnauthenticated(
@@ -194,7 +194,7 @@ public final class Relay {
         }
     }
 
-    private void request(ClientLeg leg, ByteBuf bytes) {
+    private void request(TurnClientTransport leg, ByteBuf bytes) {
         StunMethod method = Objects.requireNonNull(message.method(), "requests without a known method are discarded");
         if (method == StunMethod.BINDING) {
             answers.binding(leg, message, known);
@@ -221,7 +221,7 @@ public final class Relay {
      * This is detected when the client's latest request was correctly signed with withdrawn credentials of the
      * allocation's user.
      */
-    private void endWithdrawn(ClientLeg leg) {
+    private void endWithdrawn(TurnClientTransport leg) {
         Allocation allocation = leg.allocation;
         String withdrawn = authenticator.withdrawn();
         if (allocation != null && allocation.user().username().equals(withdrawn)) {
@@ -234,7 +234,7 @@ public final class Relay {
      * mobility ticket or connection ID belongs to the loop that issued that value. Other requests are handled on this
      * loop.
      */
-    private int owningLoop(ClientLeg leg, StunMethod method) {
+    private int owningLoop(TurnClientTransport leg, StunMethod method) {
         if (leg.allocation != null) {
             return index;
         }
@@ -306,7 +306,7 @@ public final class Relay {
     }
 
     /** Handles a connection accepted from a peer (RFC 6062 section 5.3). */
-    public void fromPeer(RelayListener listener, PeerConnection connection) {
+    public void fromPeer(TcpRelayListenSocket listener, PeerConnection connection) {
         TransportAddress peer = connection.peer();
         TransportAddress advertised = advertisedSource(listener.allocation, peer.high(), peer.low(), peer.port());
         tcpPeers.accepted(listener, connection, advertised == null ? peer : advertised.withPort(peer.port()));
@@ -335,7 +335,7 @@ public final class Relay {
      * Handles the closing of a client's connection. Its allocation ends unless the client may resume it from another
      * address (RFC 8016).
      */
-    public void clientClosed(ClientLeg leg) {
+    public void clientClosed(TurnClientTransport leg) {
         Allocation allocation = leg.allocation;
         if (allocation != null && allocation.ticket == null) {
             allocations.end(allocation, "the client's connection closed");
@@ -380,11 +380,11 @@ public final class Relay {
      * Returns the mapping from the public to the private addresses of relays behind a NAT. The peer-facing sockets use
      * it to translate the destinations of outgoing packets.
      */
-    public DirectRoutes directRoutes() {
+    public NatBypassRoutes directRoutes() {
         return routes;
     }
 
-    public void setDirectRoutes(DirectRoutes current) {
+    public void setDirectRoutes(NatBypassRoutes current) {
         routes = current;
     }
 

@@ -9,7 +9,7 @@ final class RelaySocketAllocator {
     private final RelaySockets sockets;
     private @Nullable RelaySocket opened;
     private @Nullable RelaySocket second;
-    private @Nullable RelayListener listener;
+    private @Nullable TcpRelayListenSocket listener;
 
     /** An even port and the one after it (EVEN-PORT with R). */
     record Pair(RelaySocket even, RelaySocket next) {}
@@ -40,7 +40,7 @@ final class RelaySocketAllocator {
     }
 
     @Nullable
-    RelayListener listen(AddressFamily family) {
+    TcpRelayListenSocket listen(AddressFamily family) {
         listener = null;
         ports.acquire(family, true, port -> {
             listener = sockets.listen(family, port);
@@ -57,7 +57,7 @@ final class RelaySocketAllocator {
         }
     }
 
-    void close(@Nullable RelayListener socket) {
+    void close(@Nullable TcpRelayListenSocket socket) {
         if (socket != null) {
             socket.allocation = null;
             socket.close();

@@ -31,14 +31,14 @@ public interface RelaySockets {
      * Returns a TCP socket that listens on {@code port} with SO_REUSEADDR, or null if the port is in use (RFC 6062).
      */
     @Nullable
-    RelayListener listen(AddressFamily family, int port);
+    TcpRelayListenSocket listen(AddressFamily family, int port);
 
     /**
      * Connects from the address of {@code from} to {@code peer} (RFC 6062 section 5.2). Calls {@code outcome} exactly
      * once, asynchronously on the event loop and within 30 s (RFC 6062 section 5.2), with null on any
      * failure.
      */
-    void connect(RelayListener from, TransportAddress peer, ConnectCallback outcome);
+    void connect(TcpRelayListenSocket from, TransportAddress peer, ConnectCallback outcome);
 
     /** Receives the result of a connection attempt exactly once. */
     interface ConnectCallback {

@@ -29,7 +29,7 @@ final class TcpPeerHandler {
     private final Relay.Dependencies dependencies;
     private final RelayCounters counters;
     private final TurnResponder answers;
-    private final PeerHandler peers;
+    private final PermissionChannelBindHandler peers;
     private final Map<Integer, Link> links = new HashMap<>();
 
     /** The connection between one allocation and one peer. */
@@ -57,7 +57,7 @@ final class TcpPeerHandler {
             Relay.Dependencies dependencies,
             RelayCounters counters,
             TurnResponder answers,
-            PeerHandler peers) {
+            PermissionChannelBindHandler peers) {
         this.index = index;
         this.random = random;
         this.dependencies = dependencies;
@@ -72,7 +72,7 @@ final class TcpPeerHandler {
 
     /** Handles a Connect request (RFC 6062 section 5.2). */
     void connect(AuthenticatedRequest request, Allocation allocation) {
-        RelayListener listener = allocation.listener;
+        TcpRelayListenSocket listener = allocation.listener;
         if (listener == null) {
             answers.refuse(request, RelayRefusal.PEER_FORBIDDEN, "Connect on a UDP allocation");
             return;
@@ -100,7 +100,11 @@ final class TcpPeerHandler {
      * whose buffer has been released by then.
      */
     private record PendingConnect(
-            ClientLeg leg, int transactionHigh, long transactionLow, VerifiedCredential proof, boolean fingerprint) {
+            TurnClientTransport leg,
+            int transactionHigh,
+            long transactionLow,
+            VerifiedCredential proof,
+            boolean fingerprint) {
         PendingConnect(AuthenticatedRequest request) {
             this(
                     request.leg(),
@@ -111,7 +115,7 @@ final class TcpPeerHandler {
         }
     }
 
-    private void connect(PendingConnect pending, RelayListener listener, Link link) {
+    private void connect(PendingConnect pending, TcpRelayListenSocket listener, Link link) {
         dependencies.sockets().connect(listener, link.peer, connection -> connected(pending, link, connection));
     }
 
@@ -141,7 +145,7 @@ final class TcpPeerHandler {
     }
 
     /** Handles an incoming connection from a peer (RFC 6062 section 5.3). */
-    void accepted(RelayListener listener, PeerConnection connection, TransportAddress peer) {
+    void accepted(TcpRelayListenSocket listener, PeerConnection connection, TransportAddress peer) {
         Allocation allocation = listener.allocation;
         long now = dependencies.clock().nanos();
         if (allocation == null || !mayConnect(allocation, peer, now)) {

@@ -59,7 +59,7 @@ final class TurnAuthenticator {
 
     /** Authenticates {@code request}. Returns null if it was refused, in which case it has already been answered. */
     @Nullable
-    VerifiedCredential authenticate(ClientLeg leg, StunMessage request) {
+    VerifiedCredential authenticate(TurnClientTransport leg, StunMessage request) {
         withdrawn = null;
         if (!request.has(AttributeType.MESSAGE_INTEGRITY) && !request.has(AttributeType.MESSAGE_INTEGRITY_SHA256)) {
             answers.challenge(leg, request, null, RelayRefusal.CHALLENGE, "");
@@ -146,7 +146,10 @@ final class TurnAuthenticator {
     }
 
     private @Nullable VerifiedCredential verifyKnownUser(
-            ClientLeg leg, StunMessage request, RelayCredentials.KnownUser user, PasswordAlgorithm algorithm) {
+            TurnClientTransport leg,
+            StunMessage request,
+            RelayCredentials.KnownUser user,
+            PasswordAlgorithm algorithm) {
         for (RelayCredentials.Key key : user.keys()) {
             byte[] bytes = key.bytes(algorithm);
             if (bytes != null && integrity.check(request, bytes) == MessageIntegrity.Check.RIGHT) {
@@ -163,7 +166,7 @@ final class TurnAuthenticator {
     }
 
     private @Nullable VerifiedCredential verifyUnknownUser(
-            ClientLeg leg,
+            TurnClientTransport leg,
             StunMessage request,
             @Nullable String displayName,
             RelayCredentials.UnknownUser answer,
@@ -201,7 +204,7 @@ final class TurnAuthenticator {
      * request except Allocate is accepted. In all other cases, the request is refused and the result is null.
      */
     private @Nullable VerifiedCredential handleRetiredKey(
-            ClientLeg leg, StunMessage request, @Nullable String username, RetiredKeyMatch signed) {
+            TurnClientTransport leg, StunMessage request, @Nullable String username, RetiredKeyMatch signed) {
         RelayCredentials.RetiredKey retired = signed.retired();
         if (username != null && retired.reason().isExpiry() && request.method() != StunMethod.ALLOCATE) {
             RelayCredentials.KnownUser user = RelayCredentials.KnownUser.expired(username, retired.key());

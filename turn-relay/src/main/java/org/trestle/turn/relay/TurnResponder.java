@@ -104,7 +104,12 @@ final class TurnResponder {
      * Refuses with 401 or 438 and includes everything that the client needs to retry. The response does not reveal the
      * reason.
      */
-    void challenge(ClientLeg leg, StunMessage request, @Nullable String username, RelayRefusal reason, String detail) {
+    void challenge(
+            TurnClientTransport leg,
+            StunMessage request,
+            @Nullable String username,
+            RelayRefusal reason,
+            String detail) {
         report(leg, username, reason, detail);
         int fixed = TurnFraming.STUN_HEADER + 8 + 4 + TurnFraming.padded(realm.length);
         boolean fingerprint = request.has(AttributeType.FINGERPRINT);
@@ -129,7 +134,11 @@ final class TurnResponder {
 
     /** Refuses an unauthenticated request with an error that consists of only its code. */
     void refuseUnauthenticated(
-            ClientLeg leg, StunMessage request, @Nullable String username, RelayRefusal reason, String detail) {
+            TurnClientTransport leg,
+            StunMessage request,
+            @Nullable String username,
+            RelayRefusal reason,
+            String detail) {
         report(leg, username, reason, detail);
         boolean fingerprint = request.has(AttributeType.FINGERPRINT);
         int size = TurnFraming.STUN_HEADER + 8 + (fingerprint ? 8 : 0);
@@ -144,7 +153,7 @@ final class TurnResponder {
      * MAPPED-ADDRESS instead of XOR-MAPPED-ADDRESS (section 11). They also send CHANGE-REQUEST in every request, so
      * that attribute is accepted if it asks for no change.
      */
-    void binding(ClientLeg leg, StunMessage request, KnownAttributes known) {
+    void binding(TurnClientTransport leg, StunMessage request, KnownAttributes known) {
         counters.add(RelayCounters.Count.BINDINGS, 1);
         if (!mayAnswer(leg, true)) {
             return;
@@ -173,7 +182,7 @@ final class TurnResponder {
     }
 
     /** Signs and sends the message that {@link #begin} began. It has a FINGERPRINT if the request had one. */
-    void finish(ClientLeg leg, VerifiedCredential proof, boolean fingerprint) {
+    void finish(TurnClientTransport leg, VerifiedCredential proof, boolean fingerprint) {
         sign(proof);
         finishUnsigned(leg, fingerprint);
     }
@@ -187,22 +196,22 @@ final class TurnResponder {
      * Counts a refusal and reports it to the event listener, without sending a response. This is for an authenticated
      * request that fails later, when it is no longer in memory.
      */
-    void report(ClientLeg leg, VerifiedCredential proof, RelayRefusal reason, String detail) {
+    void report(TurnClientTransport leg, VerifiedCredential proof, RelayRefusal reason, String detail) {
         report(leg, proof.user().username(), reason, detail);
     }
 
-    private void finishUnsigned(ClientLeg leg, boolean fingerprint) {
+    private void finishUnsigned(TurnClientTransport leg, boolean fingerprint) {
         if (fingerprint) {
             writer.fingerprint();
         }
         leg.send(writer.end());
     }
 
-    private static int budget(ClientLeg leg, StunMessage request) {
+    private static int budget(TurnClientTransport leg, StunMessage request) {
         return leg.transport().isConnected() ? Integer.MAX_VALUE : 2 * request.length();
     }
 
-    private boolean mayAnswer(ClientLeg leg, boolean fits) {
+    private boolean mayAnswer(TurnClientTransport leg, boolean fits) {
         if (!fits) {
             counters.add(DropReason.TOO_SMALL_TO_ANSWER);
             return false;
@@ -214,7 +223,7 @@ final class TurnResponder {
         return true;
     }
 
-    private void report(ClientLeg leg, @Nullable String username, RelayRefusal reason, String detail) {
+    private void report(TurnClientTransport leg, @Nullable String username, RelayRefusal reason, String detail) {
         counters.add(reason);
         events.refused(leg.fiveTuple(), username, reason, detail);
     }

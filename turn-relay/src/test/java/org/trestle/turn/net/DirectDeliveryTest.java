@@ -15,8 +15,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
-import org.trestle.turn.relay.DirectRoute;
-import org.trestle.turn.relay.DirectRoutes;
+import org.trestle.turn.relay.NatBypassRoute;
+import org.trestle.turn.relay.NatBypassRoutes;
 import org.trestle.turn.stun.AttributeType;
 import org.trestle.turn.stun.StunMessage;
 import org.trestle.turn.stun.StunMethod;
@@ -54,9 +54,9 @@ final class DirectDeliveryTest {
 
     private static TestRelay relay(TransportAddress advertised, int firstPort) throws Exception {
         TestRelay relay = new TestRelay(2, NetLimits.DEFAULTS, null, firstPort);
-        DirectRoutes routes = new DirectRoutes(List.of(
-                new DirectRoute(FIRST_PUBLIC, BOUND, FIRST_PORT, FIRST_PORT + 3_999, firstPort == FIRST_PORT),
-                new DirectRoute(SECOND_PUBLIC, BOUND, SECOND_PORT, SECOND_PORT + 3_999, firstPort == SECOND_PORT)));
+        NatBypassRoutes routes = new NatBypassRoutes(List.of(
+                new NatBypassRoute(FIRST_PUBLIC, BOUND, FIRST_PORT, FIRST_PORT + 3_999, firstPort == FIRST_PORT),
+                new NatBypassRoute(SECOND_PUBLIC, BOUND, SECOND_PORT, SECOND_PORT + 3_999, firstPort == SECOND_PORT)));
         relay.server
                 .onEachRelay(loop -> {
                     loop.advertise(advertised, null);

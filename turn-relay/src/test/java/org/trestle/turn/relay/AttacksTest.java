@@ -36,7 +36,7 @@ final class AttacksTest {
         return guarded((port, family, tcp) -> port >= 24000 && port <= 24099);
     }
 
-    private SimRelay guarded(HeldPorts held) {
+    private SimRelay guarded(RelayPortUsage held) {
         PeerRules.Settings defaults = new PeerRules.Settings(
                 List.of(),
                 List.of(),

@@ -6,7 +6,7 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /** A leg that queues the messages sent to its client. */
-final class FakeLeg extends ClientLeg {
+final class FakeLeg extends TurnClientTransport {
     final Queue<byte[]> received = new ArrayDeque<>();
     boolean isKept;
     boolean closed;

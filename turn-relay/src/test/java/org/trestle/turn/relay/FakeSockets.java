@@ -27,7 +27,7 @@ final class FakeSockets implements RelaySockets {
     record Sent(byte[] payload, InetSocketAddress peer, boolean dontFragment) {}
 
     /** A pending connection attempt. */
-    record Connecting(RelayListener from, TransportAddress peer, ConnectCallback outcome) {}
+    record Connecting(TcpRelayListenSocket from, TransportAddress peer, ConnectCallback outcome) {}
 
     final class Socket extends RelaySocket {
         final AddressFamily family;
@@ -49,7 +49,7 @@ final class FakeSockets implements RelaySockets {
         }
     }
 
-    final class Listener extends RelayListener {
+    final class Listener extends TcpRelayListenSocket {
         Listener(int port) {
             super(port);
         }
@@ -100,14 +100,14 @@ final class FakeSockets implements RelaySockets {
     }
 
     @Override
-    public @Nullable RelayListener listen(AddressFamily family, int port) {
+    public @Nullable TcpRelayListenSocket listen(AddressFamily family, int port) {
         Listener listener = new Listener(port);
         listening.put(port, listener);
         return listener;
     }
 
     @Override
-    public void connect(RelayListener from, TransportAddress peer, ConnectCallback outcome) {
+    public void connect(TcpRelayListenSocket from, TransportAddress peer, ConnectCallback outcome) {
         connecting.add(new Connecting(from, peer, outcome));
     }
 }

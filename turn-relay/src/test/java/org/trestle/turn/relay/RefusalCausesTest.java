@@ -16,7 +16,7 @@ import org.trestle.turn.credentials.CredentialSnapshot;
 import org.trestle.turn.credentials.IssuedCredentials;
 import org.trestle.turn.credentials.Revocation;
 import org.trestle.turn.credentials.SharedKey;
-import org.trestle.turn.credentials.SnapshotCredentials;
+import org.trestle.turn.credentials.SnapshotCredentialLookup;
 import org.trestle.turn.credentials.StaticUser;
 import org.trestle.turn.stun.AttributeType;
 import org.trestle.turn.stun.StunMethod;
@@ -36,7 +36,8 @@ final class RefusalCausesTest {
 
     @BeforeEach
     void ask() {
-        sim.credentials.others = new SnapshotCredentials(() -> snapshot, FakeCredentials.REALM, sim.clock::epochMillis);
+        sim.credentials.others =
+                new SnapshotCredentialLookup(() -> snapshot, FakeCredentials.REALM, sim.clock::epochMillis);
     }
 
     private static CredentialSnapshot snapshot(Map<String, Revocation> revoked, SharedKey... keys) {

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.trestle.edge.protocol.EdgeProfile;
+import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.edge.protocol.PublicPort;
 import org.trestle.net.port.ClientHello;
 import org.trestle.turn.net.RelayServer;
@@ -33,7 +33,8 @@ record ClientRoute(Destination destination, String serverName) {
     }
 
     /** Inspects the bytes without consuming them. Returns null if more bytes are needed. */
-    static @Nullable ClientRoute of(PublicPort port, ByteBuf bytes, Set<String> published, EdgeProfile profile) {
+    static @Nullable ClientRoute of(
+            PublicPort port, ByteBuf bytes, Set<String> published, AdvertisedEdgeConfig profile) {
         if (!bytes.isReadable()) {
             return null;
         }
@@ -63,7 +64,7 @@ record ClientRoute(Destination destination, String serverName) {
      * TURN relay if it offers a TURN or STUN protocol. Browsers send no ALPN protocol for TURN, so the relay's host
      * name in SNI selects the relay too.
      */
-    private static ClientRoute of(ClientHello hello, Set<String> published, EdgeProfile profile) {
+    private static ClientRoute of(ClientHello hello, Set<String> published, AdvertisedEdgeConfig profile) {
         List<String> protocols = hello.protocols();
         if (protocols.contains(TurnTls.ALPN_TURN) || protocols.contains(TurnTls.ALPN_STUN)) {
             return RELAY;

@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.pki.CertificateFingerprint;
+import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.edge.protocol.ControlCodec;
 import org.trestle.edge.protocol.ControlMessage;
-import org.trestle.edge.protocol.EdgeProfile;
 import org.trestle.edge.protocol.EdgeReport;
 
 /** The edge's end of a control link. It authenticates the node, and then passes its messages to {@link NodeTunnels}. */
@@ -46,8 +46,8 @@ final class ControlLinkHandler extends SimpleChannelInboundHandler<ControlMessag
     /** The parts of the edge that all control links share. */
     record Dependencies(
             SslContext tls,
-            EdgeProfile profile,
-            ClusterGate gate,
+            AdvertisedEdgeConfig profile,
+            ClusterAuthorizer gate,
             NodeTunnels nodes,
             OutboundTunnels outbound,
             LocalRelay relay,

@@ -22,13 +22,13 @@ import java.util.function.Consumer;
 import javax.net.ssl.SSLException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.edge.protocol.PublicPort;
-import org.trestle.net.AcceptGuard;
+import org.trestle.net.AcceptFailureBackoff;
 import org.trestle.net.Admission;
 import org.trestle.net.EventCounters;
+import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.SwitchableListener;
-import org.trestle.net.Transports;
 
 /**
  * Opens the ports of an edge: the tunnel port for the cluster's nodes, and the public ports for clients. The public
@@ -52,7 +52,7 @@ public final class Forwarder {
      */
     private static final int MIN_READ_BYTES = 2048;
 
-    private final EventLoopGroup group = Transports.group(1, "edge");
+    private final EventLoopGroup group = NettyTransportSelector.group(1, "edge");
     private final EventLoop loop = group.next();
     private final ForwarderJournal journal = new ForwarderJournal();
     private final ForwarderSettings settings;
@@ -63,7 +63,7 @@ public final class Forwarder {
     private boolean accepting;
     private boolean federating;
 
-    private Forwarder(ForwarderSettings settings, ClusterGate gate, LocalRelay relay) throws SSLException {
+    private Forwarder(ForwarderSettings settings, ClusterAuthorizer gate, LocalRelay relay) throws SSLException {
         this.settings = settings;
         this.nodes = new NodeTunnels(loop, gate, relay, this::updatePublicPorts);
         Admission clients =
@@ -101,7 +101,7 @@ public final class Forwarder {
     }
 
     /** Opens the tunnel port. The stage fails with the socket's {@link IOException} if that is impossible. */
-    public static CompletionStage<Forwarder> start(ForwarderSettings settings, ClusterGate gate, LocalRelay relay)
+    public static CompletionStage<Forwarder> start(ForwarderSettings settings, ClusterAuthorizer gate, LocalRelay relay)
             throws SSLException {
         Forwarder forwarder = new Forwarder(settings, gate, relay);
         long tickMillis = settings.profile().timeoutMillis() / NodeTunnels.TICKS_PER_TIMEOUT;
@@ -120,9 +120,9 @@ public final class Forwarder {
     private SwitchableListener listener(InetSocketAddress address, Consumer<SocketChannel> accept) {
         ServerBootstrap bootstrap = new ServerBootstrap()
                 .group(group)
-                .channel(Transports.serverChannel(group))
-                .option(ChannelOption.SO_BACKLOG, AcceptGuard.BACKLOG)
-                .option(ChannelOption.RECVBUF_ALLOCATOR, AcceptGuard.batches())
+                .channel(NettyTransportSelector.serverChannel(group))
+                .option(ChannelOption.SO_BACKLOG, AcceptFailureBackoff.BACKLOG)
+                .option(ChannelOption.RECVBUF_ALLOCATOR, AcceptFailureBackoff.batches())
                 .option(ChannelOption.SO_REUSEADDR, true)
                 .childOption(
                         ChannelOption.RECVBUF_ALLOCATOR,
@@ -133,7 +133,9 @@ public final class Forwarder {
                 .handler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel listening) {
-                        listening.pipeline().addLast(new AcceptGuard(journal.admissions()), new DeferredRegistration());
+                        listening
+                                .pipeline()
+                                .addLast(new AcceptFailureBackoff(journal.admissions()), new DeferredRegistration());
                     }
                 })
                 .childHandler(new ChannelInitializer<SocketChannel>() {
@@ -174,7 +176,7 @@ public final class Forwarder {
                                 "cannot listen on port {} (trestle.edge.{}): {}; will retry",
                                 listener.address().getPort(),
                                 port.label(),
-                                Failures.describe(failure));
+                                FailureCauses.describe(failure));
                     }
                 }));
     }

@@ -38,9 +38,9 @@ final class ForwarderJournal {
 
     private final Map<Outcome, Long> outcomes = new EnumMap<>(Outcome.class);
     private final EventCounters<Admission.Event> admissions = new EventCounters<>(Admission.Event.class);
-    private final ActivityLog arrivals = new ActivityLog();
-    private final ActivityLog unpublished = new ActivityLog();
-    private final ActivityLog tunnelRefusals = new ActivityLog();
+    private final RecentEventCounts arrivals = new RecentEventCounts();
+    private final RecentEventCounts unpublished = new RecentEventCounts();
+    private final RecentEventCounts tunnelRefusals = new RecentEventCounts();
 
     /** When each message format was last logged. Anyone can cause these messages, so they are rate limited. */
     private final Map<String, Long> loggedNanos = new HashMap<>();

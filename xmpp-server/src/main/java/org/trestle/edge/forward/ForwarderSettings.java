@@ -4,7 +4,7 @@ import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
 import java.util.function.Supplier;
-import org.trestle.edge.protocol.EdgeProfile;
+import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.edge.protocol.TunnelIdentity;
 import org.trestle.net.peer.ProxyProtocol;
 
@@ -22,7 +22,7 @@ import org.trestle.net.peer.ProxyProtocol;
 public record ForwarderSettings(
         InetSocketAddress tunnel,
         InetAddress outer,
-        EdgeProfile profile,
+        AdvertisedEdgeConfig profile,
         TunnelIdentity identity,
         ProxyProtocol proxies,
         int maxConnections,

@@ -8,7 +8,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.edge.protocol.ControlMessage;
 import org.trestle.edge.protocol.TunnelTicket;
 import org.trestle.net.Dialer;
@@ -75,7 +75,8 @@ final class OutboundTunnels {
                             ticket,
                             failure == null
                                     ? ""
-                                    : String.valueOf(Failures.cause(failure).getMessage())));
+                                    : String.valueOf(
+                                            FailureCauses.cause(failure).getMessage())));
                 });
     }
 

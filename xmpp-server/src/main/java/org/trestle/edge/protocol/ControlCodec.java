@@ -198,7 +198,7 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
         return new TunnelTicket(in.readLong(), in.readLong());
     }
 
-    private static void write(DataOutputStream out, EdgeProfile profile) throws IOException {
+    private static void write(DataOutputStream out, AdvertisedEdgeConfig profile) throws IOException {
         WireFields.address(out, profile.publicAddress());
         out.writeShort(profile.httpsPort());
         out.writeShort(profile.clientPort());
@@ -214,8 +214,8 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
         }
     }
 
-    private static EdgeProfile profile(DataInputStream in) throws IOException {
-        return new EdgeProfile(
+    private static AdvertisedEdgeConfig profile(DataInputStream in) throws IOException {
+        return new AdvertisedEdgeConfig(
                 WireFields.address(in),
                 in.readUnsignedShort(),
                 in.readUnsignedShort(),

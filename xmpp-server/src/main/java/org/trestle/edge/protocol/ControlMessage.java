@@ -35,7 +35,7 @@ public sealed interface ControlMessage {
     record Hello(int version, String id, String instance, String name) implements ControlMessage {}
 
     /** From the edge: accepts {@link Hello} or {@link Enroll}. */
-    record Welcome(EdgeProfile profile) implements ControlMessage {}
+    record Welcome(AdvertisedEdgeConfig profile) implements ControlMessage {}
 
     /** From the edge: rejects {@link Hello} or {@link Enroll}. The edge then closes the link. */
     record Refused(String reason) implements ControlMessage {}

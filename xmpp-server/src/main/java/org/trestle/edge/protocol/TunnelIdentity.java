@@ -18,9 +18,9 @@ import java.security.spec.PKCS8EncodedKeySpec;
 import java.time.Instant;
 import java.util.List;
 import javax.net.ssl.SSLException;
-import org.trestle.cluster.api.ByteFormat;
+import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.cluster.pki.CertificateFingerprint;
-import org.trestle.cluster.transport.PinnedTrust;
+import org.trestle.cluster.transport.PinnedTrustManager;
 import org.trestle.node.pki.CertificateSubject;
 import org.trestle.node.pki.Certificates;
 
@@ -38,9 +38,9 @@ public record TunnelIdentity(PrivateKey key, X509Certificate certificate) {
     public static TunnelIdentity read(DataInputStream in) throws IOException {
         try {
             PrivateKey key =
-                    KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(ByteFormat.bytes(in)));
+                    KeyFactory.getInstance("EC").generatePrivate(new PKCS8EncodedKeySpec(VersionedEncoding.bytes(in)));
             return new TunnelIdentity(key, (X509Certificate) CertificateFactory.getInstance("X.509")
-                    .generateCertificate(new ByteArrayInputStream(ByteFormat.bytes(in))));
+                    .generateCertificate(new ByteArrayInputStream(VersionedEncoding.bytes(in))));
         } catch (GeneralSecurityException damaged) {
             throw new IOException("invalid key or certificate: " + damaged.getMessage(), damaged);
         }
@@ -48,8 +48,8 @@ public record TunnelIdentity(PrivateKey key, X509Certificate certificate) {
 
     public void write(DataOutputStream out) throws IOException {
         try {
-            ByteFormat.bytes(out, key.getEncoded());
-            ByteFormat.bytes(out, certificate.getEncoded());
+            VersionedEncoding.bytes(out, key.getEncoded());
+            VersionedEncoding.bytes(out, certificate.getEncoded());
         } catch (GeneralSecurityException impossible) {
             throw new IllegalStateException("cannot encode a certificate that was already parsed", impossible);
         }
@@ -69,7 +69,7 @@ public record TunnelIdentity(PrivateKey key, X509Certificate certificate) {
                 .sslProvider(SslProvider.JDK)
                 .protocols("TLSv1.3")
                 .clientAuth(ClientAuth.REQUIRE)
-                .trustManager(PinnedTrust.of(presented -> true))
+                .trustManager(PinnedTrustManager.of(presented -> true))
                 .sessionCacheSize(1)
                 .build();
     }
@@ -81,7 +81,7 @@ public record TunnelIdentity(PrivateKey key, X509Certificate certificate) {
                 .protocols("TLSv1.3")
                 .keyManager(key, certificate)
                 .endpointIdentificationAlgorithm(null)
-                .trustManager(PinnedTrust.of(
+                .trustManager(PinnedTrustManager.of(
                         presented -> CertificateFingerprint.of(presented).equals(edgeFingerprint)))
                 .build();
     }

@@ -15,7 +15,7 @@ public final class Handshake {
     private static final AttributeKey<Handshake> ATTACHED = AttributeKey.valueOf(Handshake.class, "attached");
 
     final String address;
-    final Preference preference;
+    final HandshakePriority preference;
     final ScheduledExecutorService loop;
 
     /** The time at which the handshake requested admission. */
@@ -32,7 +32,11 @@ public final class Handshake {
     private final HandshakeGate gate;
 
     Handshake(
-            HandshakeGate gate, String address, Preference preference, ScheduledExecutorService loop, long requested) {
+            HandshakeGate gate,
+            String address,
+            HandshakePriority preference,
+            ScheduledExecutorService loop,
+            long requested) {
         this.requested = requested;
         this.gate = gate;
         this.address = address;

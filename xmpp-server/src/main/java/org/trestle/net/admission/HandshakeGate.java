@@ -22,7 +22,7 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.attempts.AddressKey;
+import org.trestle.auth.attempts.IpRateLimitKey;
 import org.trestle.cluster.budget.Budget;
 import org.trestle.cluster.budget.LatencyHistogram;
 import org.trestle.cluster.budget.Resource;
@@ -35,7 +35,7 @@ import org.trestle.net.peer.ConnectionPeer;
  * <p>There are two limits. First, only a few logins start per event loop iteration. When the CPU is the bottleneck,
  * established connections and admitted logins are therefore served first. Second, each login in progress occupies one
  * of a fixed number of slots. This bounds the load when the bottleneck is elsewhere, such as in key derivation or the
- * replicated log. A slot {@linkplain SlotLease expires} if the node waits too long for the client, so slow clients
+ * replicated log. A slot {@linkplain HandshakeSlotTimeout expires} if the node waits too long for the client, so slow clients
  * cannot occupy all slots.
  */
 public final class HandshakeGate {
@@ -45,26 +45,26 @@ public final class HandshakeGate {
      * The repeating order in which the queues of waiting logins get the first claim on a free slot. Higher priorities
      * appear more often, but every priority appears, so that none can starve.
      */
-    private static final List<Preference> ROTATION = List.of(
-            Preference.RESERVED,
-            Preference.RETURNING,
-            Preference.RESERVED,
-            Preference.RETURNING,
-            Preference.RESERVED,
-            Preference.NEW);
+    private static final List<HandshakePriority> ROTATION = List.of(
+            HandshakePriority.RESERVED,
+            HandshakePriority.RETURNING,
+            HandshakePriority.RESERVED,
+            HandshakePriority.RETURNING,
+            HandshakePriority.RESERVED,
+            HandshakePriority.NEW);
 
     private final HandshakeLimits limits;
     private final Predicate<InetAddress> reserved;
     private final LongSupplier nanos;
     private final PendingConnections pending;
-    private final ReturningAddresses returning;
+    private final ResumingClientAddresses returning;
     private final Counter refused;
     private final Timer loginDuration;
 
     private final Object lock = new Object();
-    private final Map<Preference, HandshakeQueue> queues = new EnumMap<>(Preference.class);
+    private final Map<HandshakePriority, HandshakeQueue> queues = new EnumMap<>(HandshakePriority.class);
 
-    private final SlotLease lease;
+    private final HandshakeSlotTimeout lease;
 
     /**
      * The admitted logins that are waiting for input from their client, oldest first. If the client is too slow, such a
@@ -95,10 +95,10 @@ public final class HandshakeGate {
         this.limits = limits;
         this.reserved = reserved;
         this.nanos = nanos;
-        this.lease = new SlotLease(nanos.getAsLong());
+        this.lease = new HandshakeSlotTimeout(nanos.getAsLong());
         this.pending = new PendingConnections(limits.pending(), nanos, registry);
-        this.returning = new ReturningAddresses(limits.pending(), nanos);
-        for (Preference preference : Preference.values()) {
+        this.returning = new ResumingClientAddresses(limits.pending(), nanos);
+        for (HandshakePriority preference : HandshakePriority.values()) {
             queues.put(preference, new HandshakeQueue(limits.queued()));
         }
         this.loginDuration = LatencyHistogram.timer("xmpp.login.duration", registry);
@@ -137,7 +137,7 @@ public final class HandshakeGate {
      * its connection, because its client is likely to reconnect.
      */
     public void expectReturn(InetSocketAddress peer) {
-        returning.add(AddressKey.of(peer));
+        returning.add(IpRateLimitKey.of(peer));
     }
 
     /**
@@ -160,10 +160,10 @@ public final class HandshakeGate {
                 return false;
             }
         }
-        String address = AddressKey.of(peer.client());
-        Preference preference = preference(peer, address, tlsCompleted);
+        String address = IpRateLimitKey.of(peer.client());
+        HandshakePriority preference = preference(peer, address, tlsCompleted);
         synchronized (lock) {
-            if (queue(preference).hasRoom(address, preference == Preference.NEW ? ahead : 0)) {
+            if (queue(preference).hasRoom(address, preference == HandshakePriority.NEW ? ahead : 0)) {
                 return false;
             }
         }
@@ -181,7 +181,7 @@ public final class HandshakeGate {
      */
     public Handshake begin(ConnectionPeer peer, ScheduledExecutorService loop, boolean tlsCompleted) {
         observer.accept(peer);
-        String address = AddressKey.of(peer.client());
+        String address = IpRateLimitKey.of(peer.client());
         Handshake handshake =
                 new Handshake(this, address, preference(peer, address, tlsCompleted), loop, nanos.getAsLong());
         boolean admitted;
@@ -203,14 +203,14 @@ public final class HandshakeGate {
         return handshake;
     }
 
-    private Preference preference(ConnectionPeer peer, String address, boolean tlsCompleted) {
+    private HandshakePriority preference(ConnectionPeer peer, String address, boolean tlsCompleted) {
         if (isReserved(peer)) {
-            return Preference.RESERVED;
+            return HandshakePriority.RESERVED;
         }
-        return tlsCompleted || returning.contains(address) ? Preference.RETURNING : Preference.NEW;
+        return tlsCompleted || returning.contains(address) ? HandshakePriority.RETURNING : HandshakePriority.NEW;
     }
 
-    private HandshakeQueue queue(Preference preference) {
+    private HandshakeQueue queue(HandshakePriority preference) {
         return Objects.requireNonNull(queues.get(preference));
     }
 

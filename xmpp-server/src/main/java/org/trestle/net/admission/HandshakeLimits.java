@@ -8,7 +8,7 @@ import org.trestle.cluster.budget.NodeMemory;
  *
  * @param slots the number of logins that may be in progress at once
  * @param perTurn the number of logins that may start before the event loops have served their other connections again
- * @param queued the number of logins of each priority class ({@link Preference}) that may wait for a slot
+ * @param queued the number of logins of each priority class ({@link HandshakePriority}) that may wait for a slot
  * @param pending the number of connections that may be open without a session
  */
 public record HandshakeLimits(int slots, int perTurn, int queued, int pending) {

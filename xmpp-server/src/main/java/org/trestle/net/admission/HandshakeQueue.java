@@ -7,7 +7,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The queue of logins of one priority class ({@link Preference}) that are waiting to start, in order of arrival.
+ * The queue of logins of one priority class ({@link HandshakePriority}) that are waiting to start, in order of arrival.
  * Guarded by the lock of its {@link HandshakeGate}.
  */
 final class HandshakeQueue {

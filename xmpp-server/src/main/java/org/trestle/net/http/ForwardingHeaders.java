@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Parses the headers with which proxies describe a request: {@code Forwarded} (RFC 7239), the {@code X-Forwarded-}
- * family and {@code X-Real-IP}. {@link HttpProxies} decides whether to trust them.
+ * family and {@code X-Real-IP}. {@link TrustedProxyPolicy} decides whether to trust them.
  *
  * <p>Each proxy appends its entry to the list that it received. A client can therefore forge the first entries of a
  * list, but not the last one. The methods return lists in reverse order, with the nearest proxy's entry first.
@@ -58,7 +58,7 @@ final class ForwardingHeaders {
      * Returns the client addresses that this header lists, with the nearest proxy's entry first. The list is empty if
      * the header is absent.
      */
-    List<String> clients(HttpProxies.ClientHeader header) {
+    List<String> clients(TrustedProxyPolicy.ClientHeader header) {
         return switch (header) {
             case X_FORWARDED_FOR -> list("x-forwarded-for");
             case X_REAL_IP -> list("x-real-ip");

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.budget.Priority;
-import org.trestle.net.buffer.BufferGuard;
+import org.trestle.net.buffer.ConnectionBufferLimiter;
 import org.trestle.net.buffer.SheddingBudget;
 
 /**
@@ -52,8 +52,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     /** The request whose body is being streamed to its route, or null. The connection closes after such a request. */
     private @Nullable StreamedRequest streamed;
 
-    private final BufferGuard guard;
-    private final RequestGate gate = new RequestGate(this::wantsInput);
+    private final ConnectionBufferLimiter guard;
+    private final PipelinedRequestThrottle gate = new PipelinedRequestThrottle(this::wantsInput);
 
     /**
      * This connection's entry in the node-wide limit on HTTP connections. The connection may be closed if that limit is
@@ -65,7 +65,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     private boolean authorizing;
 
     /**
-     * The total number of bytes that had been passed to the HTTP decoder ({@link RequestGate#fedBytes}) when it last
+     * The total number of bytes that had been passed to the HTTP decoder ({@link PipelinedRequestThrottle#fedBytes}) when it last
      * emitted a part of a request.
      */
     private long decodedBytes;
@@ -76,7 +76,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
      */
     private long largestUndecoded;
 
-    HttpConnection(HttpServer server, HttpPeer peer, BufferGuard guard) {
+    HttpConnection(HttpServer server, HttpPeer peer, ConnectionBufferLimiter guard) {
         this.server = server;
         this.peer = peer;
         this.guard = guard;
@@ -87,7 +87,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
      * Returns the handler that paces the input to the HTTP decoder. It must be added to the pipeline directly before
      * the decoder.
      */
-    RequestGate gate() {
+    PipelinedRequestThrottle gate() {
         return gate;
     }
 
@@ -162,7 +162,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
-        guard.charge(BufferGuard.Output.HTTP);
+        guard.charge(ConnectionBufferLimiter.Output.HTTP);
         guard.measure(this::bufferedBytes);
         priority(context, Priority.UNAUTHENTICATED);
         setTimeout(context, server.limits().request());
@@ -445,7 +445,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         server.counters().count(HttpEvent.WEB_SOCKET);
         releaseRequests();
         context.pipeline().remove(gate);
-        guard.charge(BufferGuard.Output.BEFORE_LOGIN);
+        guard.charge(ConnectionBufferLimiter.Output.BEFORE_LOGIN);
         guard.priority(Priority.UNAUTHENTICATED);
         WebSockets.open(context, this, first, socket, frames);
     }

@@ -9,7 +9,7 @@ import org.trestle.net.peer.ConnectionPeer;
  *
  * @param encrypted whether the peer uses TLS
  */
-record HttpPeer(ConnectionPeer peer, boolean encrypted, HttpProxies proxies, Admission.Ticket ticket) {
+record HttpPeer(ConnectionPeer peer, boolean encrypted, TrustedProxyPolicy proxies, Admission.Ticket ticket) {
 
     RequestOrigin origin(String host, HttpHeaders headers) {
         return proxies.origin(peer, encrypted, host, headers);

@@ -20,7 +20,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.net.Admission;
 import org.trestle.net.EventCounters;
-import org.trestle.net.buffer.BufferGuard;
+import org.trestle.net.buffer.ConnectionBufferLimiter;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.port.PortService;
 
@@ -57,13 +57,14 @@ public final class HttpServer implements PortService {
      * @param tls called for each connection; the context must offer {@link #ALPN}
      * @param proxies the peers that may use plaintext and send forwarding headers
      */
-    public record Settings(List<HttpRoute> routes, Supplier<SslContext> tls, HttpProxies proxies, HttpLimits limits) {
+    public record Settings(
+            List<HttpRoute> routes, Supplier<SslContext> tls, TrustedProxyPolicy proxies, HttpLimits limits) {
         /**
          * Creates settings that trust these proxies and detect automatically which forwarding header names the client.
          */
         public Settings(
                 List<HttpRoute> routes, Supplier<SslContext> tls, Predicate<InetAddress> proxies, HttpLimits limits) {
-            this(routes, tls, new HttpProxies(proxies, HttpProxies.ClientHeader.AUTO), limits);
+            this(routes, tls, new TrustedProxyPolicy(proxies, TrustedProxyPolicy.ClientHeader.AUTO), limits);
         }
 
         public Settings {
@@ -134,7 +135,7 @@ public final class HttpServer implements PortService {
                 caller.encrypted() || peer.path() == ConnectionPeer.Path.TLS_BALANCER,
                 settings.proxies(),
                 ticket);
-        HttpConnection connection = new HttpConnection(this, visitor, BufferGuard.of(channel));
+        HttpConnection connection = new HttpConnection(this, visitor, ConnectionBufferLimiter.of(channel));
         channel.pipeline()
                 .addLast(
                         connection.gate(),

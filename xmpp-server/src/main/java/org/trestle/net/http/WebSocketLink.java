@@ -5,7 +5,7 @@ import io.netty.channel.ChannelPipeline;
 import io.netty.handler.codec.http.websocketx.WebSocket13FrameDecoder;
 import io.netty.handler.codec.http.websocketx.WebSocketDecoderConfig;
 import org.trestle.net.Admission;
-import org.trestle.net.buffer.BufferGuard;
+import org.trestle.net.buffer.ConnectionBufferLimiter;
 
 /**
  * The connection that carries a WebSocket. Confined to its event loop.
@@ -23,8 +23,8 @@ public record WebSocketLink(Channel channel, Admission.Ticket ticket, int maxMes
             pipeline.replace(
                     WebSocket13FrameDecoder.class,
                     "wsdecoder",
-                    BufferGuard.of(channel).watch(new WebSocket13FrameDecoder(limits(maxMessageBytes))));
-            pipeline.get(WebSocketMessages.class).maxBytes(maxMessageBytes);
+                    ConnectionBufferLimiter.of(channel).watch(new WebSocket13FrameDecoder(limits(maxMessageBytes))));
+            pipeline.get(WebSocketMessageAssembler.class).maxBytes(maxMessageBytes);
         }
     }
 

@@ -13,7 +13,7 @@ import io.netty.handler.codec.http.websocketx.WebSocket13FrameDecoder;
 import io.netty.handler.codec.http.websocketx.WebSocketServerHandshaker13;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
-import org.trestle.net.buffer.BufferGuard;
+import org.trestle.net.buffer.ConnectionBufferLimiter;
 
 /** Upgrades an HTTP connection to a WebSocket (RFC 6455 4.2). */
 final class WebSockets {
@@ -71,12 +71,12 @@ final class WebSockets {
                         "", socket.subprotocol(), WebSocketLink.limits(socket.maxUnauthenticatedBytes()))
                 .handshake(context.channel(), request, null, context.newPromise());
         request.release();
-        BufferGuard guard = BufferGuard.of(context.channel());
+        ConnectionBufferLimiter guard = ConnectionBufferLimiter.of(context.channel());
         WebSocket13FrameDecoder decoder = pipeline.get(WebSocket13FrameDecoder.class);
         if (decoder != null) {
             guard.watch(decoder);
         }
-        WebSocketMessages messages = new WebSocketMessages(socket.maxUnauthenticatedBytes());
+        WebSocketMessageAssembler messages = new WebSocketMessageAssembler(socket.maxUnauthenticatedBytes());
         guard.measure(messages::bufferedBytes);
         pipeline.addLast(messages, frames);
         pipeline.remove(http);

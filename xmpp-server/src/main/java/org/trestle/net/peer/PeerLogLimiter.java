@@ -5,7 +5,7 @@ import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.function.LongSupplier;
-import org.trestle.auth.attempts.AddressKey;
+import org.trestle.auth.attempts.IpRateLimitKey;
 
 /**
  * Rate limits a log message that peers can trigger. Each minute, it allows one line per address, for at most
@@ -30,7 +30,7 @@ public final class PeerLogLimiter {
 
     /** Returns whether a line about this peer may be logged now, and if so, counts it. */
     public boolean allows(ConnectionPeer peer) {
-        String address = AddressKey.of(peer.client());
+        String address = IpRateLimitKey.of(peer.client());
         synchronized (logged) {
             long now = nanos.getAsLong();
             Iterator<Long> oldest = logged.values().iterator();

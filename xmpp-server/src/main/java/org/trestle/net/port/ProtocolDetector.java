@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.net.admission.TlsRefusal;
-import org.trestle.net.buffer.BufferGuard;
+import org.trestle.net.buffer.ConnectionBufferLimiter;
 import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.net.port.PortCounters.End;
 
@@ -121,7 +121,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         SharedPort.State portState = connection.portState();
         SslHandler handler = service.tls().newHandler(ctx.alloc());
         handler.setHandshakeTimeout(portState.limits().decision().toMillis(), TimeUnit.MILLISECONDS);
-        BufferGuard guard = BufferGuard.of(ctx.channel());
+        ConnectionBufferLimiter guard = ConnectionBufferLimiter.of(ctx.channel());
         ctx.pipeline().addAfter(ctx.name(), null, guard.watch(new ProtocolDetector(connection, true)));
         ctx.pipeline().addAfter(ctx.name(), "tls", guard.watch(handler));
         ctx.pipeline().remove(this);
@@ -156,8 +156,8 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         phase = Phase.HANDING_OVER;
         Channel channel = ctx.channel();
         channel.config().setAutoRead(false);
-        if (service.limitsItsBuffers() && channel.pipeline().get(BufferGuard.class) != null) {
-            channel.pipeline().remove(BufferGuard.class);
+        if (service.limitsItsBuffers() && channel.pipeline().get(ConnectionBufferLimiter.class) != null) {
+            channel.pipeline().remove(ConnectionBufferLimiter.class);
         }
         CompletionStage<Void> takeover =
                 service.takeOver(channel, new PortService.Caller(encrypted, connection.peer()));

@@ -15,12 +15,12 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
-import org.trestle.net.AcceptGuard;
+import org.trestle.net.AcceptFailureBackoff;
 import org.trestle.net.Admission;
 import org.trestle.net.EventCounters;
-import org.trestle.net.Transports;
+import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.buffer.BufferBudgets;
-import org.trestle.net.buffer.BufferGuard;
+import org.trestle.net.buffer.ConnectionBufferLimiter;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.peer.ProxyProtocol;
 
@@ -91,13 +91,13 @@ public final class SharedPort {
         Initializer initializer = new Initializer(settings);
         ChannelFuture bound = new ServerBootstrap()
                 .group(group)
-                .channel(Transports.serverChannel(group))
-                .option(ChannelOption.SO_BACKLOG, AcceptGuard.BACKLOG)
-                .option(ChannelOption.RECVBUF_ALLOCATOR, AcceptGuard.batches())
+                .channel(NettyTransportSelector.serverChannel(group))
+                .option(ChannelOption.SO_BACKLOG, AcceptFailureBackoff.BACKLOG)
+                .option(ChannelOption.RECVBUF_ALLOCATOR, AcceptFailureBackoff.batches())
                 .option(ChannelOption.SO_REUSEADDR, true)
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
-                .handler(new AcceptGuard(initializer.portState.arrivals()))
+                .handler(new AcceptFailureBackoff(initializer.portState.arrivals()))
                 .childHandler(initializer)
                 .bind(address);
         CompletableFuture<SharedPort> listening = new CompletableFuture<>();
@@ -149,7 +149,7 @@ public final class SharedPort {
             if (connection == null) {
                 return;
             }
-            BufferGuard guard = BufferGuard.install(channel, buffers);
+            ConnectionBufferLimiter guard = ConnectionBufferLimiter.install(channel, buffers);
             channel.pipeline().addLast(guard.watch(new ProtocolDetector(connection, false)));
             open.add(channel);
             if (portState.admission().closed()) {

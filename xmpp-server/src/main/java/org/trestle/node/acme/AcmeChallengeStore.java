@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * Stores the pending ACME challenges for all nodes, because the CA may contact any node that a name resolves to. Each
@@ -17,7 +17,7 @@ import org.trestle.cluster.api.Tables;
  */
 public final class AcmeChallengeStore {
     private static final String TABLE = ".acme-challenges";
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     private final Tables tables;
     private final Supplier<Instant> clock;

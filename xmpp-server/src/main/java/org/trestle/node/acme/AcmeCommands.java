@@ -6,21 +6,21 @@ import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
-import org.trestle.node.console.Schema;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.shell.ConsoleException;
 
 /** The {@code pki acme} commands. */
 public final class AcmeCommands implements Capability {
-    private static final Fields<AcmeStatus> STATUS = Fields.<AcmeStatus>of()
-            .with("Enabled", "enabled", Schema.FLAG, AcmeStatus::enabled)
-            .with("Directory", "directory", Schema.TEXT, AcmeStatus::directory)
-            .with("Names to order", "wanted", Schema.list(Schema.TEXT), AcmeStatus::wanted)
-            .with("Certified names", "names", Schema.list(Schema.TEXT), AcmeStatus::names)
-            .optional("Expires", "expires", Schema.TEXT, AcmeStatus::expires)
-            .optional("Renewal", "renewal", Schema.TEXT, AcmeStatus::renewal)
-            .with("Suggested by the CA", "renewalSuggested", Schema.FLAG, AcmeStatus::suggested)
-            .optional("Problem", "problem", Schema.TEXT, AcmeStatus::problem);
+    private static final OutputFields<AcmeStatus> STATUS = OutputFields.<AcmeStatus>of()
+            .with("Enabled", "enabled", OutputSchema.FLAG, AcmeStatus::enabled)
+            .with("Directory", "directory", OutputSchema.TEXT, AcmeStatus::directory)
+            .with("Names to order", "wanted", OutputSchema.list(OutputSchema.TEXT), AcmeStatus::wanted)
+            .with("Certified names", "names", OutputSchema.list(OutputSchema.TEXT), AcmeStatus::names)
+            .optional("Expires", "expires", OutputSchema.TEXT, AcmeStatus::expires)
+            .optional("Renewal", "renewal", OutputSchema.TEXT, AcmeStatus::renewal)
+            .with("Suggested by the CA", "renewalSuggested", OutputSchema.FLAG, AcmeStatus::suggested)
+            .optional("Problem", "problem", OutputSchema.TEXT, AcmeStatus::problem);
 
     private final AcmeControl acme;
 

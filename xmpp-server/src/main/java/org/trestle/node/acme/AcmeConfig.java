@@ -3,7 +3,7 @@ package org.trestle.node.acme;
 import java.net.URI;
 import java.util.List;
 import java.util.regex.Pattern;
-import org.trestle.net.HostNames;
+import org.trestle.net.SubjectAltNames;
 import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.config.HostName;
 import org.trestle.node.config.Options;
@@ -38,7 +38,7 @@ public record AcmeConfig(
     /** Returns a text that is equal on two nodes if their options ask for the same certificate. */
     String fingerprint() {
         return directory + " "
-                + names.stream().map(HostNames::ascii).distinct().sorted().toList();
+                + names.stream().map(SubjectAltNames::ascii).distinct().sorted().toList();
     }
 
     public static AcmeConfig read(Options options) throws ConfigurationException {

@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Supplier;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.net.HostNames;
+import org.trestle.net.SubjectAltNames;
 import org.trestle.node.ports.PublicNames;
 import org.trestle.node.settings.FederatedDomains;
 import org.trestle.node.settings.SharedSettings;
@@ -70,12 +70,12 @@ public final class AcmeNames {
                             publicNames.of(peer.id()), peer.client().host())));
             found.stream()
                     .filter(name -> !isAddress(name) && !isInternal(name))
-                    .forEach(name -> names.add(HostNames.ascii(name)));
+                    .forEach(name -> names.add(SubjectAltNames.ascii(name)));
         }
         contributors.stream()
                 .flatMap(contributor -> contributor.get().stream())
                 .filter(name -> !isAddress(name))
-                .forEach(name -> names.add(HostNames.ascii(name)));
+                .forEach(name -> names.add(SubjectAltNames.ascii(name)));
         return List.copyOf(names);
     }
 
@@ -87,7 +87,7 @@ public final class AcmeNames {
         }
         return hasSuffix(primary, PRIVATE_SUFFIXES) || isInternal(primary)
                 ? List.of()
-                : List.of(HostNames.ascii(primary));
+                : List.of(SubjectAltNames.ascii(primary));
     }
 
     /**
@@ -99,8 +99,9 @@ public final class AcmeNames {
         return config.names().isEmpty()
                 && (isJitsiSubdomain(name)
                         || cluster.status().peers().stream()
-                                .anyMatch(peer ->
-                                        HostNames.ascii(peer.client().host()).equals(name)));
+                                .anyMatch(peer -> SubjectAltNames.ascii(
+                                                peer.client().host())
+                                        .equals(name)));
     }
 
     /**
@@ -112,18 +113,18 @@ public final class AcmeNames {
     }
 
     private boolean isJitsiSubdomain(String name) {
-        String ascii = HostNames.ascii(name);
+        String ascii = SubjectAltNames.ascii(name);
         return JitsiInstallations.all(cluster.tables()).stream()
                 .flatMap(installation -> JITSI_LABELS.stream().map(installation::service))
-                .anyMatch(domain -> HostNames.ascii(domain).equals(ascii));
+                .anyMatch(domain -> SubjectAltNames.ascii(domain).equals(ascii));
     }
 
     private List<String> configured() {
-        return config.names().stream().map(HostNames::ascii).distinct().toList();
+        return config.names().stream().map(SubjectAltNames::ascii).distinct().toList();
     }
 
     private static boolean hasSuffix(String name, List<String> suffixes) {
-        return suffixes.stream().anyMatch(HostNames.ascii(name)::endsWith);
+        return suffixes.stream().anyMatch(SubjectAltNames.ascii(name)::endsWith);
     }
 
     private static boolean isAddress(String name) {

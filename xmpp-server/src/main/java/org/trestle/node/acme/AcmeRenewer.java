@@ -23,7 +23,7 @@ import org.trestle.auth.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.budget.TaskMonitor;
-import org.trestle.net.HostNames;
+import org.trestle.net.SubjectAltNames;
 import org.trestle.node.acme.AcmeStore.Issued;
 import org.trestle.node.acme.AcmeStore.OrderStatus;
 import org.trestle.node.console.Await;
@@ -203,7 +203,7 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
                 enabled,
                 dependencies.config().directory().toString(),
                 dependencies.names().wanted(),
-                current == null ? List.of() : HostNames.of(current.certificate()),
+                current == null ? List.of() : SubjectAltNames.of(current.certificate()),
                 current == null ? null : current.certificate().getNotAfter().toInstant(),
                 current == null || !enabled ? null : schedule.renewAt(current),
                 current != null && schedule.suggested(current) != null,

@@ -16,13 +16,13 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
-import org.trestle.net.HostNames;
+import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.net.ServerIdentity;
+import org.trestle.net.SubjectAltNames;
 import org.trestle.node.pki.IdentityFiles;
 import org.trestle.node.pki.PkiException;
 import org.trestle.node.pki.PkiFile;
@@ -36,7 +36,7 @@ public final class AcmeStore {
     private static final String FINALIZED = "finalized";
 
     /** Earlier releases ignore fields at the end of a row, so fields are appended without changing the version. */
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     private final Tables tables;
 
@@ -75,8 +75,8 @@ public final class AcmeStore {
             return FORMAT.read(
                     row.value(),
                     in -> new CertificateRow(
-                            ByteFormat.bytes(in),
-                            ByteFormat.bytes(in),
+                            VersionedEncoding.bytes(in),
+                            VersionedEncoding.bytes(in),
                             in.available() == 0
                                     ? null
                                     : new Origin(
@@ -88,8 +88,8 @@ public final class AcmeStore {
 
         byte[] encode() {
             return FORMAT.write(out -> {
-                ByteFormat.bytes(out, key);
-                ByteFormat.bytes(out, chain);
+                VersionedEncoding.bytes(out, key);
+                VersionedEncoding.bytes(out, chain);
                 if (origin != null) {
                     out.writeUTF(origin.directory());
                     writeText(out, String.join(" ", origin.names()));
@@ -165,7 +165,9 @@ public final class AcmeStore {
             Account account = account();
             origin = new Origin(
                     account == null ? "" : account.directory(),
-                    HostNames.of(certificate).stream().map(HostNames::ascii).toList(),
+                    SubjectAltNames.of(certificate).stream()
+                            .map(SubjectAltNames::ascii)
+                            .toList(),
                     "",
                     certificate.getNotBefore().toInstant());
         }
@@ -249,15 +251,15 @@ public final class AcmeStore {
     }
 
     private static void writeKey(DataOutputStream out, KeyPair key) throws IOException {
-        ByteFormat.bytes(out, key.getPrivate().getEncoded());
-        ByteFormat.bytes(out, key.getPublic().getEncoded());
+        VersionedEncoding.bytes(out, key.getPrivate().getEncoded());
+        VersionedEncoding.bytes(out, key.getPublic().getEncoded());
     }
 
     private static KeyPair key(DataInputStream in) throws IOException {
         try {
             KeyFactory keys = KeyFactory.getInstance("EC");
-            PrivateKey secret = keys.generatePrivate(new PKCS8EncodedKeySpec(ByteFormat.bytes(in)));
-            return new KeyPair(keys.generatePublic(new X509EncodedKeySpec(ByteFormat.bytes(in))), secret);
+            PrivateKey secret = keys.generatePrivate(new PKCS8EncodedKeySpec(VersionedEncoding.bytes(in)));
+            return new KeyPair(keys.generatePublic(new X509EncodedKeySpec(VersionedEncoding.bytes(in))), secret);
         } catch (GeneralSecurityException damaged) {
             throw new IOException("the stored ACME key is invalid", damaged);
         }
@@ -300,11 +302,11 @@ public final class AcmeStore {
     }
 
     private static void writeText(DataOutputStream out, String text) throws IOException {
-        ByteFormat.bytes(out, text.getBytes(StandardCharsets.UTF_8));
+        VersionedEncoding.bytes(out, text.getBytes(StandardCharsets.UTF_8));
     }
 
     private static String readText(DataInputStream in) throws IOException {
-        return new String(ByteFormat.bytes(in), StandardCharsets.UTF_8);
+        return new String(VersionedEncoding.bytes(in), StandardCharsets.UTF_8);
     }
 
     private static List<String> readNames(DataInputStream in) throws IOException {

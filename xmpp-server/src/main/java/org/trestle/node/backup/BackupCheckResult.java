@@ -6,9 +6,9 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.StateUsage;
-import org.trestle.cluster.state.StateMemory;
-import org.trestle.node.console.Fields;
-import org.trestle.node.console.Schema;
+import org.trestle.cluster.state.StateHeapEstimator;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 
 /**
  * The result of {@code backup check}.
@@ -16,22 +16,25 @@ import org.trestle.node.console.Schema;
  * @param heap the maximum heap size of a node on this host, in bytes
  */
 record BackupCheckResult(BackupSummary summary, long heap) {
-    private static final Fields<BackupManifest.Member> MEMBER = Fields.<BackupManifest.Member>of()
-            .with("name", Schema.TEXT, BackupManifest.Member::name)
-            .with("address", Schema.TEXT, BackupManifest.Member::cluster)
-            .with("certificate", Schema.FLAG, member -> member.files() != null);
+    private static final OutputFields<BackupManifest.Member> MEMBER = OutputFields.<BackupManifest.Member>of()
+            .with("name", OutputSchema.TEXT, BackupManifest.Member::name)
+            .with("address", OutputSchema.TEXT, BackupManifest.Member::cluster)
+            .with("certificate", OutputSchema.FLAG, member -> member.files() != null);
 
-    static final Fields<BackupCheckResult> FIELDS = Fields.<BackupCheckResult>of()
-            .with("usable", Schema.FLAG, BackupCheckResult::fits)
-            .with("Backup of", "domains", Schema.list(Schema.TEXT), checked -> checked.summary.domains())
-            .with("Made", "made", Schema.TEXT, checked -> checked.createdAt())
-            .with("version", Schema.TEXT, checked -> checked.contents().version())
-            .with("Holds", "holds", Schema.TEXT, checked -> checked.summary.describe())
-            .with("counts", Schema.map(Schema.NUMBER), checked -> checked.counts())
-            .with("Nodes", "nodeNames", Schema.column(Schema.TEXT), BackupCheckResult::nodes)
-            .with("nodes", Schema.list(MEMBER), checked -> checked.contents().members())
-            .optional("Caution", "caution", Schema.TEXT, BackupCheckResult::caution)
-            .with("Result", "result", Schema.TEXT, BackupCheckResult::result)
+    static final OutputFields<BackupCheckResult> FIELDS = OutputFields.<BackupCheckResult>of()
+            .with("usable", OutputSchema.FLAG, BackupCheckResult::fits)
+            .with("Backup of", "domains", OutputSchema.list(OutputSchema.TEXT), checked -> checked.summary.domains())
+            .with("Made", "made", OutputSchema.TEXT, checked -> checked.createdAt())
+            .with("version", OutputSchema.TEXT, checked -> checked.contents().version())
+            .with("Holds", "holds", OutputSchema.TEXT, checked -> checked.summary.describe())
+            .with("counts", OutputSchema.map(OutputSchema.NUMBER), checked -> checked.counts())
+            .with("Nodes", "nodeNames", OutputSchema.column(OutputSchema.TEXT), BackupCheckResult::nodes)
+            .with(
+                    "nodes",
+                    OutputSchema.list(MEMBER),
+                    checked -> checked.contents().members())
+            .optional("Caution", "caution", OutputSchema.TEXT, BackupCheckResult::caution)
+            .with("Result", "result", OutputSchema.TEXT, BackupCheckResult::result)
             .exit(checked -> checked.fits() ? 0 : 1);
 
     private BackupManifest contents() {
@@ -62,7 +65,7 @@ record BackupCheckResult(BackupSummary summary, long heap) {
     }
 
     private boolean fits() {
-        return summary.memory() <= StateMemory.stateLimit(heap);
+        return summary.memory() <= StateHeapEstimator.stateLimit(heap);
     }
 
     private String result() {
@@ -70,6 +73,6 @@ record BackupCheckResult(BackupSummary summary, long heap) {
                 ? "intact; this node can load it"
                 : "intact, but it needs " + StateUsage.mebibytes(summary.memory())
                         + " of memory, which exceeds this node's limit; start the node with TRESTLE_JAVA_OPTS=-Xmx"
-                        + (StateMemory.heapFor(summary.memory()) >> 20) + "m or more";
+                        + (StateHeapEstimator.heapFor(summary.memory()) >> 20) + "m or more";
     }
 }

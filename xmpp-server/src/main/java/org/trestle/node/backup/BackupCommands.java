@@ -14,9 +14,9 @@ import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.FileResult;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
-import org.trestle.node.settings.NodeStateManager;
+import org.trestle.node.settings.LocalNodeSettingsManager;
+import org.trestle.node.shell.AtomicFileOutputStream;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.shell.NewFile;
 import org.trestle.node.turn.TurnControl;
 import org.trestle.node.xmpp.XmppControl;
 
@@ -42,7 +42,7 @@ public final class BackupCommands implements Capability {
             NodeFiles own,
             XmppControl xmpp,
             TurnControl turn,
-            NodeStateManager changes,
+            LocalNodeSettingsManager changes,
             Predicate<String> guests) {}
 
     public BackupCommands(Dependencies dependencies) {
@@ -127,7 +127,7 @@ public final class BackupCommands implements Capability {
 
     private FileResult snapshot(Request request) throws ConsoleException, IOException {
         String name = request.argument(0);
-        NewFile file = request.terminal()
+        AtomicFileOutputStream file = request.terminal()
                 .create(name.endsWith(BackupFile.EXTENSION) ? name : name + BackupFile.EXTENSION, request.has(FORCE));
         String passphrase = request.secret(BackupFile.PASSPHRASE_OPTION, "passphrase for the backup", true);
         if (passphrase.codePointCount(0, passphrase.length()) < MIN_PASSPHRASE_CHARS) {

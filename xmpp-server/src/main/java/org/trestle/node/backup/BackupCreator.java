@@ -17,12 +17,12 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
-import org.trestle.cluster.api.TablesImage;
+import org.trestle.cluster.api.TablesSnapshot;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.DurationText;
 import org.trestle.node.pki.PkiException;
 import org.trestle.node.sessions.ClusterQuery;
-import org.trestle.node.settings.NodeState;
+import org.trestle.node.settings.LocalNodeSettings;
 import org.trestle.node.shell.ConsoleException;
 
 /**
@@ -54,7 +54,7 @@ public final class BackupCreator {
             Cluster cluster,
             ClusterQuery query,
             NodeFiles files,
-            Supplier<NodeState> state,
+            Supplier<LocalNodeSettings> state,
             Executor executor,
             InstantSource clock) {
         this.cluster = cluster;
@@ -67,7 +67,7 @@ public final class BackupCreator {
                         : CompletableFuture.supplyAsync(() -> rows(files, state.get()), executor));
     }
 
-    private static List<List<String>> rows(NodeFiles files, NodeState state) {
+    private static List<List<String>> rows(NodeFiles files, LocalNodeSettings state) {
         try {
             List<List<String>> rows = new ArrayList<>();
             files.readAll(state)
@@ -108,7 +108,7 @@ public final class BackupCreator {
 
     /** Writes a complete backup and returns its summary. */
     BackupSummary write(OutputStream to, BackupCipher cipher) throws ConsoleException, IOException {
-        TablesImage tables = cluster.tables().image();
+        TablesSnapshot tables = cluster.tables().image();
         BackupManifest contents = new BackupManifest(
                 clock.instant(),
                 BackupVersions.CURRENT,

@@ -10,11 +10,11 @@ import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.accounts.DeletedNames;
+import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.TablesImage;
+import org.trestle.cluster.api.TablesSnapshot;
 import org.trestle.node.console.Await;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.muc.maintenance.RoomBackup;
@@ -24,7 +24,7 @@ import org.trestle.xmpp.feature.muc.maintenance.RoomBackup;
  * in the same order. Only the rooms, the guest accounts and the accounts to remove are held in memory.
  */
 final class BackupDiff {
-    private final TablesImage now;
+    private final TablesSnapshot now;
     private final boolean running;
     private final Predicate<String> guests;
     private final WriteSink sink;
@@ -49,7 +49,7 @@ final class BackupDiff {
      * @param running whether the cluster is serving clients, in which case offline messages and guest accounts are kept
      * @param guests whether an account is a guest account, which expires automatically
      */
-    BackupDiff(TablesImage now, boolean running, Predicate<String> guests, WriteSink sink) {
+    BackupDiff(TablesSnapshot now, boolean running, Predicate<String> guests, WriteSink sink) {
         this.now = now;
         this.running = running;
         this.guests = guests;
@@ -61,7 +61,7 @@ final class BackupDiff {
         left.removeIf(table -> !BackupTables.isSaved(table) || RoomBackup.isRoomTable(table));
         while (!backup.table().isEmpty()) {
             left.remove(backup.table());
-            tracksDeletions |= backup.table().equals(DeletedNames.MIGRATIONS);
+            tracksDeletions |= backup.table().equals(DeletedAccountTombstones.MIGRATIONS);
             if (!BackupTables.isSaved(backup.table())) {
                 // Skip this table. Backups from earlier releases contain transient state, such as room occupants, which
                 // must not be restored.
@@ -147,7 +147,7 @@ final class BackupDiff {
         if (!keptAccounts.contains(owner) && (!isPreserved(row.table()) || deletedAccounts.contains(owner))) {
             sink.accept(new Change.Op(row.table(), row.key(), new byte[0], true, Change.ANY));
             if (running && BackupTables.holdsNames(row.table())) {
-                sink.accept(DeletedNames.tombstone(row.key()));
+                sink.accept(DeletedAccountTombstones.tombstone(row.key()));
             }
         }
     }
@@ -158,10 +158,12 @@ final class BackupDiff {
         if (!isPreserved(saved.table()) || (!owner.isEmpty() && now.get(BackupTables.ACCOUNTS, owner) == null)) {
             put(saved);
         }
-        if (running && BackupTables.holdsNames(saved.table()) && now.get(DeletedNames.TABLE, saved.key()) != null) {
+        if (running
+                && BackupTables.holdsNames(saved.table())
+                && now.get(DeletedAccountTombstones.TABLE, saved.key()) != null) {
             // The rollback restores this deleted account or call bridge. Cancel the pending cleanup of its name, which
             // would remove the restored affiliations.
-            sink.accept(new Change.Op(DeletedNames.TABLE, saved.key(), new byte[0], true, Change.ANY));
+            sink.accept(new Change.Op(DeletedAccountTombstones.TABLE, saved.key(), new byte[0], true, Change.ANY));
         }
     }
 

@@ -9,8 +9,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.NodeAddress;
+import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * The metadata of a backup, which precedes the tables in the file.
@@ -51,7 +51,7 @@ record BackupManifest(
                 out.writeInt(files.size());
                 for (Map.Entry<String, byte[]> file : files.entrySet()) {
                     out.writeUTF(file.getKey());
-                    ByteFormat.bytes(out, file.getValue());
+                    VersionedEncoding.bytes(out, file.getValue());
                 }
             }
         }
@@ -65,7 +65,7 @@ record BackupManifest(
             }
             Map<String, byte[]> files = new LinkedHashMap<>();
             for (int left = in.readInt(); left > 0; left--) {
-                files.put(in.readUTF(), ByteFormat.bytes(in));
+                files.put(in.readUTF(), VersionedEncoding.bytes(in));
             }
             return new Member(name, cluster, client, files);
         }

@@ -6,9 +6,9 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.UnreadableException;
+import org.trestle.cluster.api.UnreadableDataException;
+import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.node.shell.UnusableFileException;
 
 /** Reads a backup sequentially, once. Any defect in the file causes an {@link UnusableFileException}. */
@@ -29,7 +29,7 @@ final class BackupReader {
             in = (hasSections ? BackupWriter.FORMAT_WITH_SECTIONS : BackupWriter.FORMAT).open(plain);
             contents = BackupManifest.read(in);
             table = in.readUTF();
-        } catch (UnreadableException exception) {
+        } catch (UnreadableDataException exception) {
             throw new UnusableFileException(
                     "it was written by a newer version of Trestle; use that version or a later one");
         } catch (EOFException failure) {
@@ -58,7 +58,7 @@ final class BackupReader {
     Row next() throws IOException {
         try {
             if (in.readBoolean()) {
-                return new Row(table, in.readUTF(), ByteFormat.bytes(in), 0);
+                return new Row(table, in.readUTF(), VersionedEncoding.bytes(in), 0);
             }
             table = in.readUTF();
             if (table.isEmpty() && !hasSections) {
@@ -98,7 +98,7 @@ final class BackupReader {
     BackupSection.@Nullable Entry nextEntry() throws IOException {
         try {
             inSection = inSection && in.readBoolean();
-            return inSection ? new BackupSection.Entry(in.readUTF(), in.readInt(), ByteFormat.bytes(in)) : null;
+            return inSection ? new BackupSection.Entry(in.readUTF(), in.readInt(), VersionedEncoding.bytes(in)) : null;
         } catch (EOFException failure) {
             throw truncated();
         }

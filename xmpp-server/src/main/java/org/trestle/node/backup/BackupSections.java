@@ -10,7 +10,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Predicate;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.TablesImage;
+import org.trestle.cluster.api.TablesSnapshot;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.muc.maintenance.RoomBackup;
 
@@ -37,7 +37,7 @@ final class BackupSections {
      * rooms, and accounts and rooms that were created after the tables were captured. A restore does not recreate
      * those, and a user who later takes the same name must not inherit their data.
      */
-    static Predicate<String> savedOwners(TablesImage saved, Tables current) {
+    static Predicate<String> savedOwners(TablesSnapshot saved, Tables current) {
         Set<String> rooms = new HashSet<>();
         RoomBackup.rowsToSave(saved, RoomBackup.ROOMS).forEachRemaining(row -> rooms.add(row.key()));
         return owner -> rooms.contains(owner)
@@ -45,7 +45,7 @@ final class BackupSections {
                 || !(exists(saved, owner) || exists(current.image(), owner));
     }
 
-    private static boolean exists(TablesImage tables, String owner) {
+    private static boolean exists(TablesSnapshot tables, String owner) {
         return tables.get(BackupTables.ACCOUNTS, owner) != null || tables.get(RoomBackup.ROOMS, owner) != null;
     }
 
@@ -70,7 +70,7 @@ final class BackupSections {
      * {@code after}. It deletes the data of removed rooms, and restores the data of the accounts and rooms that the
      * rollback has recreated.
      */
-    void rollBack(BackupFile file, TablesImage before, TablesImage after) throws ConsoleException, IOException {
+    void rollBack(BackupFile file, TablesSnapshot before, TablesSnapshot after) throws ConsoleException, IOException {
         for (Iterator<Row> rooms = before.rows(RoomBackup.ROOMS); rooms.hasNext(); ) {
             String room = rooms.next().key();
             if (!exists(after, room)) {
@@ -82,7 +82,7 @@ final class BackupSections {
         restore(file, owner -> isBroughtBack(owner, before, after));
     }
 
-    private static boolean isBroughtBack(String owner, TablesImage before, TablesImage after) {
+    private static boolean isBroughtBack(String owner, TablesSnapshot before, TablesSnapshot after) {
         Row former = before.get(RoomBackup.ROOMS, owner);
         Row room = after.get(RoomBackup.ROOMS, owner);
         return (former != null && room != null)

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.TablesImage;
-import org.trestle.cluster.state.StateMemory;
+import org.trestle.cluster.api.TablesSnapshot;
+import org.trestle.cluster.state.StateHeapEstimator;
 
 /**
  * A summary of the content of a backup.
@@ -42,7 +42,7 @@ record BackupSummary(
     }
 
     /** Summarizes the tables that were just written. */
-    static BackupSummary of(BackupManifest contents, TablesImage tables, Map<String, Long> sections) {
+    static BackupSummary of(BackupManifest contents, TablesSnapshot tables, Map<String, Long> sections) {
         Map<String, Integer> rows = new TreeMap<>();
         tables.names().forEach(table -> rows.put(table, tables.size(table)));
         List<String> domains = new ArrayList<>();
@@ -59,7 +59,7 @@ record BackupSummary(
             int count = 0;
             for (Row row = backup.next(); row != null; row = backup.next()) {
                 count++;
-                memory += StateMemory.of(row);
+                memory += StateHeapEstimator.of(row);
                 if (table.equals(DOMAINS)) {
                     domains.add(row.key());
                 }

@@ -10,18 +10,18 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Predicate;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.TablesImage;
+import org.trestle.cluster.api.TablesSnapshot;
+import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.muc.maintenance.RoomBackup;
 
 /** Writes a backup row by row, holding at most one block in memory. */
 final class BackupWriter {
-    static final ByteFormat FORMAT = new ByteFormat(1);
+    static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     /** The format of a backup with sections. Earlier releases refuse it instead of restoring only a part. */
-    static final ByteFormat FORMAT_WITH_SECTIONS = new ByteFormat(2);
+    static final VersionedEncoding FORMAT_WITH_SECTIONS = new VersionedEncoding(2);
 
     private BackupWriter() {}
 
@@ -30,7 +30,7 @@ final class BackupWriter {
             OutputStream to,
             BackupCipher cipher,
             BackupManifest contents,
-            TablesImage tables,
+            TablesSnapshot tables,
             List<BackupSection> sections,
             Predicate<String> savedOwners)
             throws IOException, ConsoleException {
@@ -50,7 +50,7 @@ final class BackupWriter {
                 out.writeBoolean(true);
                 out.writeUTF(entry.owner());
                 out.writeInt(entry.items());
-                ByteFormat.bytes(out, entry.content());
+                VersionedEncoding.bytes(out, entry.content());
                 items.merge(section.name(), (long) entry.items(), Long::sum);
             });
             out.writeBoolean(false);
@@ -63,7 +63,7 @@ final class BackupWriter {
         return items;
     }
 
-    private static List<String> order(TablesImage tables) {
+    private static List<String> order(TablesSnapshot tables) {
         List<String> names = new ArrayList<>(
                 tables.names().stream().filter(BackupTables::isSaved).toList());
         names.remove(BackupTables.ACCOUNTS);
@@ -80,7 +80,7 @@ final class BackupWriter {
             Row row = rows.next();
             out.writeBoolean(true);
             out.writeUTF(row.key());
-            ByteFormat.bytes(out, row.value());
+            VersionedEncoding.bytes(out, row.value());
         }
         out.writeBoolean(false);
     }

@@ -16,7 +16,7 @@ import org.trestle.node.pki.PkiDirectory;
 import org.trestle.node.pki.PkiDirectory.Role;
 import org.trestle.node.pki.PkiException;
 import org.trestle.node.pki.PkiFile;
-import org.trestle.node.settings.NodeState;
+import org.trestle.node.settings.LocalNodeSettings;
 import org.trestle.node.shell.ConsoleException;
 
 /**
@@ -74,7 +74,7 @@ public final class NodeFiles {
     }
 
     /** Reads all files. It blocks. */
-    Map<String, byte[]> readAll(NodeState state) throws IOException, PkiException {
+    Map<String, byte[]> readAll(LocalNodeSettings state) throws IOException, PkiException {
         Map<String, byte[]> files = new LinkedHashMap<>();
         files.put(SETTINGS, state.text().getBytes(StandardCharsets.UTF_8));
         if (!add(files, Source.XMPP_INSTALLED, state.certificate())
@@ -92,7 +92,7 @@ public final class NodeFiles {
         return files;
     }
 
-    private boolean add(Map<String, byte[]> files, Source source, NodeState.@Nullable Certificate installed)
+    private boolean add(Map<String, byte[]> files, Source source, LocalNodeSettings.@Nullable Certificate installed)
             throws PkiException {
         if (installed == null) {
             return false;

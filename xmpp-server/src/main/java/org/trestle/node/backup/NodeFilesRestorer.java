@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.node.backup.NodeFiles.Source;
 import org.trestle.node.pki.PkiException;
 import org.trestle.node.pki.PkiFile;
-import org.trestle.node.settings.NodeState;
-import org.trestle.node.settings.NodeStateManager;
-import org.trestle.node.settings.TurnState;
+import org.trestle.node.settings.LocalNodeSettings;
+import org.trestle.node.settings.LocalNodeSettingsManager;
+import org.trestle.node.settings.LocalTurnSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.turn.TurnControl;
 import org.trestle.node.xmpp.XmppControl;
@@ -24,10 +24,10 @@ final class NodeFilesRestorer {
     private final NodeFiles own;
     private final XmppControl xmpp;
     private final TurnControl turn;
-    private final NodeStateManager changes;
+    private final LocalNodeSettingsManager changes;
     private final List<String> messages = new ArrayList<>();
 
-    NodeFilesRestorer(NodeFiles own, XmppControl xmpp, TurnControl turn, NodeStateManager changes) {
+    NodeFilesRestorer(NodeFiles own, XmppControl xmpp, TurnControl turn, LocalNodeSettingsManager changes) {
         this.own = own;
         this.xmpp = xmpp;
         this.turn = turn;
@@ -79,7 +79,7 @@ final class NodeFilesRestorer {
      */
     private void certificate(Map<String, byte[]> files, boolean sameAddress)
             throws ConsoleException, IOException, PkiException {
-        NodeState.Certificate found = install(files, Source.XMPP_INSTALLED);
+        LocalNodeSettings.Certificate found = install(files, Source.XMPP_INSTALLED);
         if (found == null && !own.isConfigured(Source.XMPP_CONFIGURED)) {
             found = install(files, Source.XMPP_CONFIGURED);
             List<PkiFile> selfSigned = NodeFiles.of(files, Source.XMPP_SELF_SIGNED);
@@ -99,11 +99,12 @@ final class NodeFilesRestorer {
         }
     }
 
-    private NodeState.@Nullable Certificate install(Map<String, byte[]> files, Source source) throws PkiException {
+    private LocalNodeSettings.@Nullable Certificate install(Map<String, byte[]> files, Source source)
+            throws PkiException {
         List<PkiFile> found = NodeFiles.of(files, source);
         return found.size() < 2
                 ? null
-                : new NodeState.Certificate(
+                : new LocalNodeSettings.Certificate(
                         found.get(0).name(),
                         found.get(1).name(),
                         found.size() < 3 ? null : found.get(2).name(),
@@ -111,29 +112,29 @@ final class NodeFilesRestorer {
                         List.of());
     }
 
-    private static NodeState saved(Map<String, byte[]> files) throws IOException {
+    private static LocalNodeSettings saved(Map<String, byte[]> files) throws IOException {
         byte[] settings = files.get(NodeFiles.SETTINGS);
         return settings == null
-                ? NodeState.NEW
-                : NodeState.of(new String(settings, StandardCharsets.UTF_8), NodeFiles.SETTINGS);
+                ? LocalNodeSettings.NEW
+                : LocalNodeSettings.of(new String(settings, StandardCharsets.UTF_8), NodeFiles.SETTINGS);
     }
 
     private void settings(Map<String, byte[]> files, boolean sameAddress) throws ConsoleException, IOException {
-        NodeState saved = saved(files);
-        NodeState after = xmpp.state().withEnabled(saved.enabled());
+        LocalNodeSettings saved = saved(files);
+        LocalNodeSettings after = xmpp.state().withEnabled(saved.enabled());
         xmpp.change(sameAddress ? after.withListen(saved.listen()).withDns(saved.dns()) : after);
         if (!saved.enabled()) {
             messages.add("XMPP is disabled on this node, as in the backup; start it with \"xmpp enable\"");
         }
     }
 
-    private TurnState relay(Map<String, byte[]> files, boolean sameAddress) throws IOException, PkiException {
-        TurnState saved = saved(files).turn();
-        NodeState.Certificate certificate = install(files, Source.TURN_INSTALLED);
+    private LocalTurnSettings relay(Map<String, byte[]> files, boolean sameAddress) throws IOException, PkiException {
+        LocalTurnSettings saved = saved(files).turn();
+        LocalNodeSettings.Certificate certificate = install(files, Source.TURN_INSTALLED);
         if (certificate == null && !own.isConfigured(Source.TURN_CONFIGURED)) {
             certificate = install(files, Source.TURN_CONFIGURED);
         }
-        TurnState after = sameAddress ? saved : turn.state();
+        LocalTurnSettings after = sameAddress ? saved : turn.state();
         Boolean enabled = saved.enabled();
         return (enabled == null ? after : after.withEnabled(enabled)).withCertificate(certificate);
     }

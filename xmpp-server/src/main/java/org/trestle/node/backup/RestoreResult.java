@@ -2,8 +2,8 @@ package org.trestle.node.backup;
 
 import java.util.List;
 import org.trestle.node.console.Confirmation;
-import org.trestle.node.console.Fields;
-import org.trestle.node.console.Schema;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 
 /**
  * The result of a restore on this node.
@@ -11,10 +11,10 @@ import org.trestle.node.console.Schema;
  * @param commands the commands to run on the other hosts, one per host
  */
 record RestoreResult(List<String> lines, List<String> commands) {
-    static final Fields<RestoreResult> FIELDS = Fields.<RestoreResult>of()
-            .with("success", Schema.FLAG, restored -> true)
-            .with("messages", Schema.list(Schema.TEXT), RestoreResult::lines)
-            .with("commands", Schema.list(Schema.TEXT), RestoreResult::commands)
+    static final OutputFields<RestoreResult> FIELDS = OutputFields.<RestoreResult>of()
+            .with("success", OutputSchema.FLAG, restored -> true)
+            .with("messages", OutputSchema.list(OutputSchema.TEXT), RestoreResult::lines)
+            .with("commands", OutputSchema.list(OutputSchema.TEXT), RestoreResult::commands)
             .withText(RestoreResult::text);
 
     RestoreResult {

@@ -5,7 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.TablesImage;
+import org.trestle.cluster.api.TablesSnapshot;
 import org.trestle.xmpp.feature.muc.maintenance.RoomBackup;
 
 /** Summarizes the changes that a rollback would make, so that the operator can confirm them. */
@@ -16,7 +16,7 @@ final class RollbackPreview {
     private static final Map<String, String> KINDS = kinds();
     private static final String OTHERS = "other settings";
 
-    private final TablesImage now;
+    private final TablesSnapshot now;
     private final Map<String, Counts> counts = new LinkedHashMap<>();
 
     private static Map<String, String> kinds() {
@@ -54,7 +54,7 @@ final class RollbackPreview {
         }
     }
 
-    RollbackPreview(TablesImage now) {
+    RollbackPreview(TablesSnapshot now) {
         this.now = now;
         KINDS.values().forEach(kind -> counts.put(kind, new Counts()));
         counts.put(OTHERS, new Counts());

@@ -9,16 +9,16 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.Predicate;
 import org.trestle.auth.ErrorCategory;
-import org.trestle.auth.accounts.DeletedNames;
+import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.TablesImage;
+import org.trestle.cluster.api.TablesSnapshot;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.FileResult;
 import org.trestle.node.console.Request;
+import org.trestle.node.shell.AtomicFileOutputStream;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.shell.NewFile;
 
 /** Rolls a running cluster back to a backup. The membership and the connections are preserved. Its methods block. */
 final class RollbackProcedure {
@@ -62,7 +62,7 @@ final class RollbackProcedure {
         }
         snapshots.sections().requireKnown(file);
         String kept = saveCurrentState(request, file);
-        TablesImage before = cluster.tables().image();
+        TablesSnapshot before = cluster.tables().image();
         apply(cluster, file, true, guests, this::requireAllMembers);
         snapshots.sections().rollBack(file, before, cluster.tables().image());
         Await.appliedEverywhere(cluster);
@@ -78,7 +78,7 @@ final class RollbackProcedure {
 
     private String saveCurrentState(Request request, BackupFile file) throws ConsoleException, IOException {
         String name = "before-rollback-" + TIME.format(snapshots.now()) + ".bak";
-        NewFile kept = request.terminal().create(name, false);
+        AtomicFileOutputStream kept = request.terminal().create(name, false);
         OutputStream out = new BufferedOutputStream(kept, BackupCipher.BLOCK_BYTES);
         snapshots.write(out, file.newCipher(snapshots.random()));
         out.flush();
@@ -95,7 +95,7 @@ final class RollbackProcedure {
         }
     }
 
-    static RollbackPreview summarize(TablesImage now, BackupFile file, boolean running, Predicate<String> guests)
+    static RollbackPreview summarize(TablesSnapshot now, BackupFile file, boolean running, Predicate<String> guests)
             throws ConsoleException, IOException {
         RollbackPreview summarize = new RollbackPreview(now);
         return file.read(backup -> {
@@ -136,7 +136,7 @@ final class RollbackProcedure {
             // marker, so that the cleanup of such references runs again.
             Await.done(
                     tables.commit(Change.of()
-                            .delete(DeletedNames.MIGRATIONS, DeletedNames.TRACKED)
+                            .delete(DeletedAccountTombstones.MIGRATIONS, DeletedAccountTombstones.TRACKED)
                             .build()),
                     Await.CHANGE_TIMEOUT);
         }

@@ -21,10 +21,10 @@ import org.trestle.node.console.CheckResult;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
 import org.trestle.node.console.Finding;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
 import org.trestle.node.pki.PkiFile;
 import org.trestle.node.pki.PkiFileResolver;
 import org.trestle.node.shell.ConsoleException;
@@ -43,9 +43,9 @@ public final class ClusterCommands implements Capability {
      * The output fields for the checksum of the replicated state. Two nodes with the same applied log index must have
      * the same checksum.
      */
-    private static final Fields<StateFingerprint> FINGERPRINT = Fields.<StateFingerprint>of()
-            .with("Applied", "applied", Schema.NUMBER, StateFingerprint::index)
-            .with("Fingerprint", "fingerprint", Schema.TEXT, StateFingerprint::digest);
+    private static final OutputFields<StateFingerprint> FINGERPRINT = OutputFields.<StateFingerprint>of()
+            .with("Applied", "applied", OutputSchema.NUMBER, StateFingerprint::index)
+            .with("Fingerprint", "fingerprint", OutputSchema.TEXT, StateFingerprint::digest);
 
     /**
      * An invitation to join.
@@ -54,17 +54,21 @@ public final class ClusterCommands implements Capability {
      */
     private record InviteResult(Membership.Invitation invitation, NodeAddress memberAddress) {}
 
-    private static final Fields<InviteResult> INVITED = Fields.<InviteResult>of()
-            .with("Token", "token", Schema.TEXT, invited -> invited.invitation().token())
+    private static final OutputFields<InviteResult> INVITED = OutputFields.<InviteResult>of()
+            .with(
+                    "Token",
+                    "token",
+                    OutputSchema.TEXT,
+                    invited -> invited.invitation().token())
             .with(
                     "Valid until",
                     "validUntil",
-                    Schema.TEXT,
+                    OutputSchema.TEXT,
                     invited -> invited.invitation().expires().truncatedTo(ChronoUnit.SECONDS))
             .with(
                     "Type on the new node",
                     "command",
-                    Schema.TEXT,
+                    OutputSchema.TEXT,
                     invited -> "xmpp cluster join " + invited.memberAddress() + " "
                             + invited.invitation().token());
 

@@ -11,8 +11,8 @@ import org.trestle.cluster.api.NodeRole;
 import org.trestle.cluster.api.StateUsage;
 import org.trestle.node.console.CheckResult;
 import org.trestle.node.console.DurationText;
-import org.trestle.node.console.Fields;
-import org.trestle.node.console.Schema;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 
 /**
  * The output of {@code xmpp cluster status}. The legacy product's lines come first, because scripts parse them; further
@@ -29,22 +29,22 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked
                     + "enable\" here, then \"xmpp cluster join\" on new nodes. Never do this if another "
                     + "node may come back: the result would be two separate clusters.";
 
-    private static final Fields<ClusterReport> QUORUM = Fields.<ClusterReport>of()
-            .with("up", Schema.NUMBER, report -> report.status().votersUp())
-            .with("voters", Schema.NUMBER, report -> report.status().voters())
-            .with("mayLose", Schema.NUMBER, report -> report.status().failureTolerance())
-            .with("words", Schema.TEXT, ClusterReport::quorum);
+    private static final OutputFields<ClusterReport> QUORUM = OutputFields.<ClusterReport>of()
+            .with("up", OutputSchema.NUMBER, report -> report.status().votersUp())
+            .with("voters", OutputSchema.NUMBER, report -> report.status().voters())
+            .with("mayLose", OutputSchema.NUMBER, report -> report.status().failureTolerance())
+            .with("words", OutputSchema.TEXT, ClusterReport::quorum);
 
-    private static final Fields<StateUsage.Part> PART = Fields.<StateUsage.Part>of()
-            .with("name", Schema.TEXT, StateUsage.Part::name)
-            .with("bytes", Schema.NUMBER, StateUsage.Part::bytes)
-            .with("limit", Schema.NUMBER, StateUsage.Part::limit);
+    private static final OutputFields<StateUsage.Part> PART = OutputFields.<StateUsage.Part>of()
+            .with("name", OutputSchema.TEXT, StateUsage.Part::name)
+            .with("bytes", OutputSchema.NUMBER, StateUsage.Part::bytes)
+            .with("limit", OutputSchema.NUMBER, StateUsage.Part::limit);
 
-    private static final Fields<StateUsage> MEMORY = Fields.<StateUsage>of()
-            .with("bytes", Schema.NUMBER, StateUsage::bytes)
-            .with("limit", Schema.NUMBER, StateUsage::limit)
-            .with("alarm", Schema.FLAG, StateUsage::alarm)
-            .with("parts", Schema.list(PART), StateUsage::parts);
+    private static final OutputFields<StateUsage> MEMORY = OutputFields.<StateUsage>of()
+            .with("bytes", OutputSchema.NUMBER, StateUsage::bytes)
+            .with("limit", OutputSchema.NUMBER, StateUsage::limit)
+            .with("alarm", OutputSchema.FLAG, StateUsage::alarm)
+            .with("parts", OutputSchema.list(PART), StateUsage::parts);
 
     /**
      * A member of the cluster.
@@ -53,36 +53,39 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked
      */
     private record Member(ClusterStatus.Peer peer, boolean isLeader, boolean draining) {}
 
-    private static final Fields<Member> MEMBER = Fields.<Member>of()
-            .with("id", Schema.TEXT, member -> member.peer().id())
-            .with("name", Schema.TEXT, member -> member.peer().name())
-            .with("client", Schema.TEXT, member -> member.peer().client())
-            .with("cluster", Schema.TEXT, member -> member.peer().cluster())
-            .with("leader", Schema.FLAG, Member::isLeader)
-            .with("voting", Schema.FLAG, member -> member.peer().voting())
-            .with("up", Schema.FLAG, member -> member.peer().up())
-            .optional("draining", Schema.FLAG, member -> member.draining() ? true : null)
+    private static final OutputFields<Member> MEMBER = OutputFields.<Member>of()
+            .with("id", OutputSchema.TEXT, member -> member.peer().id())
+            .with("name", OutputSchema.TEXT, member -> member.peer().name())
+            .with("client", OutputSchema.TEXT, member -> member.peer().client())
+            .with("cluster", OutputSchema.TEXT, member -> member.peer().cluster())
+            .with("leader", OutputSchema.FLAG, Member::isLeader)
+            .with("voting", OutputSchema.FLAG, member -> member.peer().voting())
+            .with("up", OutputSchema.FLAG, member -> member.peer().up())
+            .optional("draining", OutputSchema.FLAG, member -> member.draining() ? true : null)
             .with(
                     "lastHeardMillis",
-                    Schema.NUMBER,
+                    OutputSchema.NUMBER,
                     member -> millis(member.peer().lastHeard()));
 
-    static final Fields<ClusterReport> FIELDS = Fields.<ClusterReport>of()
-            .with("state", Schema.TEXT, ClusterReport::state)
-            .with("clustered", Schema.FLAG, report -> report.status().clustered())
-            .with("self", Schema.TEXT, report -> report.status().self())
-            .with("leader", Schema.TEXT, report -> report.status().leader())
-            .with("term", Schema.NUMBER, report -> report.status().term())
+    static final OutputFields<ClusterReport> FIELDS = OutputFields.<ClusterReport>of()
+            .with("state", OutputSchema.TEXT, ClusterReport::state)
+            .with("clustered", OutputSchema.FLAG, report -> report.status().clustered())
+            .with("self", OutputSchema.TEXT, report -> report.status().self())
+            .with("leader", OutputSchema.TEXT, report -> report.status().leader())
+            .with("term", OutputSchema.NUMBER, report -> report.status().term())
             .with(
                     "sinceLeaderChangeMillis",
-                    Schema.NUMBER,
+                    OutputSchema.NUMBER,
                     report -> millis(report.status().sinceLeaderChange()))
-            .with("lastLeaderChange", Schema.TEXT, report -> report.status().lastLeaderChange())
-            .with("commitIndex", Schema.NUMBER, report -> report.status().commitIndex())
+            .with(
+                    "lastLeaderChange",
+                    OutputSchema.TEXT,
+                    report -> report.status().lastLeaderChange())
+            .with("commitIndex", OutputSchema.NUMBER, report -> report.status().commitIndex())
             .with("quorum", QUORUM, report -> report)
-            .with("notice", Schema.TEXT, report -> report.status().notice())
+            .with("notice", OutputSchema.TEXT, report -> report.status().notice())
             .optional("memory", MEMORY, report -> report.status().state())
-            .with("peers", Schema.list(MEMBER), ClusterReport::members)
+            .with("peers", OutputSchema.list(MEMBER), ClusterReport::members)
             .withText(ClusterReport::text)
             .exit(report -> report.checked() && !report.serves() ? CheckResult.EXIT_NOT_SERVING : 0);
 

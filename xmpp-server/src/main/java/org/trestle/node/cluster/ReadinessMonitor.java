@@ -14,7 +14,7 @@ import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.console.Capability;
-import org.trestle.node.settings.NodeStateManager;
+import org.trestle.node.settings.LocalNodeSettingsManager;
 import org.trestle.node.settings.SharedSettings;
 
 /**
@@ -30,11 +30,11 @@ public final class ReadinessMonitor implements Capability {
     private final Cluster cluster;
     private final ClusterKey key;
     private final SharedSettings settings;
-    private final NodeStateManager changes;
+    private final LocalNodeSettingsManager changes;
     private final Timers timers;
     private @Nullable Subscription subscription;
 
-    /** Accessed only on the thread of {@link NodeStateManager}. */
+    /** Accessed only on the thread of {@link LocalNodeSettingsManager}. */
     private boolean ready;
 
     public ReadinessMonitor(
@@ -42,7 +42,7 @@ public final class ReadinessMonitor implements Capability {
             Cluster cluster,
             ClusterKey key,
             SharedSettings settings,
-            NodeStateManager changes,
+            LocalNodeSettingsManager changes,
             Timers timers,
             MeterRegistry registry) {
         this.timers = timers;

@@ -128,7 +128,7 @@ public final class Options {
 
     public int bytes(String name, int min, int max) throws ConfigurationException {
         String expected = "a size, " + min + " to " + max + " bytes, such as 64 KiB";
-        long bytes = read(name, expected, () -> ValueSpelling.bytes(config.getString(name)));
+        long bytes = read(name, expected, () -> LenientValueParser.bytes(config.getString(name)));
         if (bytes < min || bytes > max) {
             throw invalid(name, value(name), expected);
         }
@@ -143,7 +143,7 @@ public final class Options {
         if (!String.valueOf(value(name).unwrapped()).matches(".*\\p{L}\\s*")) {
             throw invalid(name, value(name), expected);
         }
-        Duration duration = read(name, expected, () -> ValueSpelling.duration(config.getString(name)));
+        Duration duration = read(name, expected, () -> LenientValueParser.duration(config.getString(name)));
         if (duration.compareTo(min) < 0 || duration.compareTo(max) > 0) {
             throw invalid(name, value(name), expected);
         }
@@ -153,7 +153,7 @@ public final class Options {
     /** Returns a number of bytes, which may be 0. */
     public long size(String name, long max) throws ConfigurationException {
         String expected = "a size, 0 to " + max + " bytes, such as 512 KiB";
-        long bytes = read(name, expected, () -> ValueSpelling.bytes(config.getString(name)));
+        long bytes = read(name, expected, () -> LenientValueParser.bytes(config.getString(name)));
         if (bytes < 0 || bytes > max) {
             throw invalid(name, value(name), expected);
         }
@@ -173,7 +173,7 @@ public final class Options {
     }
 
     public boolean flag(String name) throws ConfigurationException {
-        return read(name, "true or false", () -> ValueSpelling.flag(config.getString(name)));
+        return read(name, "true or false", () -> LenientValueParser.flag(config.getString(name)));
     }
 
     public <E extends Enum<E>> E choice(String name, Class<E> type) throws ConfigurationException {

@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
+import org.trestle.node.shell.AtomicFileOutputStream;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.shell.NewFile;
 import org.trestle.node.shell.Terminal;
 import org.trestle.node.shell.UnusableFileException;
 
@@ -99,8 +99,8 @@ final class ApiTerminal implements Terminal {
 
     /** Creates a file that is returned in the response as a base64 {@code data:} URL, the same form as for uploads. */
     @Override
-    public NewFile create(String name, boolean replace) {
-        return new NewFile() {
+    public AtomicFileOutputStream create(String name, boolean replace) {
+        return new AtomicFileOutputStream() {
             private final ByteArrayOutputStream content = new ByteArrayOutputStream();
 
             @Override

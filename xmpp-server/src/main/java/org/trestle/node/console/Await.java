@@ -11,7 +11,7 @@ import org.trestle.auth.accounts.AccountException;
 import org.trestle.auth.callbridge.CallBridgeException;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterUnavailableException;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.MembershipException;
 import org.trestle.cluster.api.StateFullException;
 import org.trestle.node.shell.ConsoleException;
@@ -73,7 +73,8 @@ public final class Await {
      */
     public static <T> T local(CompletionStage<T> stage, Duration timeout, String timeoutMessage)
             throws ConsoleException {
-        return result(stage, timeout, timeoutMessage, cause -> new ConsoleException(Failures.describe(cause), cause));
+        return result(
+                stage, timeout, timeoutMessage, cause -> new ConsoleException(FailureCauses.describe(cause), cause));
     }
 
     private static <T> T result(
@@ -85,7 +86,7 @@ public final class Await {
         try {
             return stage.toCompletableFuture().get(timeout.toMillis(), TimeUnit.MILLISECONDS);
         } catch (ExecutionException failed) {
-            throw toConsoleException.apply(Failures.cause(failed));
+            throw toConsoleException.apply(FailureCauses.cause(failed));
         } catch (TimeoutException timedOut) {
             throw new ConsoleException(ErrorCategory.BUSY, timeoutMessage, timedOut);
         } catch (InterruptedException stopping) {

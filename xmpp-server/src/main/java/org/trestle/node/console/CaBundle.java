@@ -5,7 +5,7 @@ import java.nio.charset.StandardCharsets;
 import java.security.GeneralSecurityException;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
-import org.trestle.net.ServerTrust;
+import org.trestle.net.RemoteServerTrustManager;
 import org.trestle.node.shell.ConsoleException;
 
 /** Reads the CA certificates that an operator passes to a command for verifying a server. */
@@ -28,7 +28,7 @@ public final class CaBundle {
             throw new ConsoleException(file + " must contain certificates in PEM format, at most 256 KiB of them");
         }
         try {
-            ServerTrust.certificates(pem);
+            RemoteServerTrustManager.certificates(pem);
         } catch (GeneralSecurityException unreadable) {
             throw new ConsoleException(
                     file + " contains a damaged certificate: " + unreadable.getMessage(), unreadable);

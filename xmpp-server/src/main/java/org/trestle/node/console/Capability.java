@@ -39,8 +39,8 @@ public interface Capability extends AutoCloseable {
      * Returns the server functions, such as logins, that {@link #findings} checks. They are reported as not verified if
      * that method fails or times out.
      */
-    default Set<ServerFunction> diagnosedFunctions() {
-        return EnumSet.allOf(ServerFunction.class);
+    default Set<DiagnosedFunction> diagnosedFunctions() {
+        return EnumSet.allOf(DiagnosedFunction.class);
     }
 
     /** Starts the capability if it is enabled on this node. */

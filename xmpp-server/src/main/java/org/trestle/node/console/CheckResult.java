@@ -15,14 +15,14 @@ public record CheckResult(boolean success, String message) {
     /** The exit code with {@link #OPTION} when the node is not serving. */
     public static final int EXIT_NOT_SERVING = 2;
 
-    private static final Fields<CheckResult> CHECK_FIELDS = Fields.<CheckResult>of()
-            .with("success", Schema.FLAG, CheckResult::success)
-            .with("message", Schema.TEXT, CheckResult::message);
+    private static final OutputFields<CheckResult> CHECK_FIELDS = OutputFields.<CheckResult>of()
+            .with("success", OutputSchema.FLAG, CheckResult::success)
+            .with("message", OutputSchema.TEXT, CheckResult::message);
 
     /** The output of a list of checks. The command fails if any check failed. */
-    public static final Fields<List<CheckResult>> FIELDS = Fields.<List<CheckResult>>of()
-            .with("success", Schema.FLAG, CheckResult::allPassed)
-            .with("checks", Schema.list(CHECK_FIELDS), checks -> checks)
+    public static final OutputFields<List<CheckResult>> FIELDS = OutputFields.<List<CheckResult>>of()
+            .with("success", OutputSchema.FLAG, CheckResult::allPassed)
+            .with("checks", OutputSchema.list(CHECK_FIELDS), checks -> checks)
             .withText(checks -> checks.stream()
                     .map(check ->
                             (check.success() ? "SUCCESS: " : "FAILURE: ") + TerminalEscaper.of(check.message()) + "\n")

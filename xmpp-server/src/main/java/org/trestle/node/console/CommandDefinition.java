@@ -22,7 +22,7 @@ public record CommandDefinition<T, R>(
         Usage usage,
         String summary,
         ConsoleCommand.Permission permission,
-        Fields<R> result,
+        OutputFields<R> result,
         Handler<T, R> handler) {
 
     /** Executes a command on an instance; usually an unbound method reference. May block. */
@@ -33,14 +33,14 @@ public record CommandDefinition<T, R>(
 
     /** Defines a read-only command. */
     public static <T, R> CommandDefinition<T, R> readOnly(
-            String words, String usage, String summary, Fields<R> result, Handler<T, R> handler) {
+            String words, String usage, String summary, OutputFields<R> result, Handler<T, R> handler) {
         return new CommandDefinition<>(
                 words, Usage.of(usage), summary, ConsoleCommand.Permission.LOOK, result, handler);
     }
 
     /** Defines a command that changes something or shows a secret, and returns a structured result. */
     public static <T, R> CommandDefinition<T, R> change(
-            String words, String usage, String summary, Fields<R> result, Handler<T, R> handler) {
+            String words, String usage, String summary, OutputFields<R> result, Handler<T, R> handler) {
         return new CommandDefinition<>(
                 words, Usage.of(usage), summary, ConsoleCommand.Permission.CHANGE, result, handler);
     }

@@ -25,9 +25,9 @@ public final class CommandDispatcher implements Console {
     private static final String JSON = "--json";
     private static final String HELP = "--help";
 
-    private static final Fields<HelpPage> HELP_PAGE = Fields.<HelpPage>of()
-            .with("text", Schema.TEXT, HelpPage::text)
-            .with("commands", Schema.list(ConsoleCommand.FIELDS), HelpPage::commands)
+    private static final OutputFields<HelpPage> HELP_PAGE = OutputFields.<HelpPage>of()
+            .with("text", OutputSchema.TEXT, HelpPage::text)
+            .with("commands", OutputSchema.list(ConsoleCommand.FIELDS), HelpPage::commands)
             .withText(HelpPage::text);
 
     private final List<ConsoleCommand<?>> commands;

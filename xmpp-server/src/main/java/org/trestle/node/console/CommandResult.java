@@ -7,10 +7,10 @@ import java.io.StringWriter;
 import org.trestle.turn.journal.TerminalEscaper;
 
 /** The result of a command, together with the fields that render it as text or JSON. */
-record CommandResult<R>(R value, Fields<R> fields) {
-    private static final Fields<String> FAILED = Fields.<String>of()
-            .with("success", Schema.FLAG, message -> false)
-            .with("error", Schema.TEXT, message -> message)
+record CommandResult<R>(R value, OutputFields<R> fields) {
+    private static final OutputFields<String> FAILED = OutputFields.<String>of()
+            .with("success", OutputSchema.FLAG, message -> false)
+            .with("error", OutputSchema.TEXT, message -> message)
             .withText(message -> "FAILURE: " + TerminalEscaper.of(message) + "\n")
             .exit(message -> 1);
 

@@ -7,9 +7,9 @@ import org.trestle.turn.journal.TerminalEscaper;
 /** The confirmation messages of a successful change. */
 public record Confirmation(List<String> lines) {
     /** The output format; each line of text begins with SUCCESS. */
-    public static final Fields<Confirmation> FIELDS = Fields.<Confirmation>of()
-            .with("success", Schema.FLAG, done -> true)
-            .with("messages", Schema.list(Schema.TEXT), Confirmation::lines)
+    public static final OutputFields<Confirmation> FIELDS = OutputFields.<Confirmation>of()
+            .with("success", OutputSchema.FLAG, done -> true)
+            .with("messages", OutputSchema.list(OutputSchema.TEXT), Confirmation::lines)
             .withText(done -> done.lines().stream()
                     .map(line -> "SUCCESS: " + TerminalEscaper.of(line) + "\n")
                     .collect(Collectors.joining()));

@@ -18,7 +18,7 @@ import org.trestle.node.shell.ConsoleException;
  * @param result the fields of the result
  */
 public record ConsoleCommand<R>(
-        String words, Usage usage, String summary, Permission permission, Fields<R> result, Action<R> action) {
+        String words, Usage usage, String summary, Permission permission, OutputFields<R> result, Action<R> action) {
 
     /** A permission level. A process that can open the console socket has all permissions. */
     public enum Permission {
@@ -44,29 +44,32 @@ public record ConsoleCommand<R>(
     }
 
     /** The description of a command in the output of {@code help --json}. */
-    static final Fields<ConsoleCommand<?>> FIELDS = Fields.<ConsoleCommand<?>>of()
-            .with("words", Schema.TEXT, ConsoleCommand::words)
-            .with("summary", Schema.TEXT, ConsoleCommand::summary)
-            .with("right", Schema.TEXT, command -> command.permission().name().toLowerCase(java.util.Locale.ROOT))
+    static final OutputFields<ConsoleCommand<?>> FIELDS = OutputFields.<ConsoleCommand<?>>of()
+            .with("words", OutputSchema.TEXT, ConsoleCommand::words)
+            .with("summary", OutputSchema.TEXT, ConsoleCommand::summary)
+            .with(
+                    "right",
+                    OutputSchema.TEXT,
+                    command -> command.permission().name().toLowerCase(java.util.Locale.ROOT))
             .with(
                     "arguments",
-                    Schema.list(Usage.Parameter.FIELDS),
+                    OutputSchema.list(Usage.Parameter.FIELDS),
                     command -> command.usage().arguments())
             .with(
                     "options",
-                    Schema.list(Usage.Parameter.FIELDS),
+                    OutputSchema.list(Usage.Parameter.FIELDS),
                     command -> command.usage().options())
             .with("result", new ResultSchema(), ConsoleCommand::result);
 
     /** Creates a read-only command. */
     public static <R> ConsoleCommand<R> readOnly(
-            String words, String usage, String summary, Fields<R> result, Action<R> action) {
+            String words, String usage, String summary, OutputFields<R> result, Action<R> action) {
         return new ConsoleCommand<>(words, Usage.of(usage), summary, Permission.LOOK, result, action);
     }
 
     /** Creates a command that changes something or shows a secret, and returns a structured result. */
     public static <R> ConsoleCommand<R> change(
-            String words, String usage, String summary, Fields<R> result, Action<R> action) {
+            String words, String usage, String summary, OutputFields<R> result, Action<R> action) {
         return new ConsoleCommand<>(words, Usage.of(usage), summary, Permission.CHANGE, result, action);
     }
 
@@ -99,9 +102,9 @@ public record ConsoleCommand<R>(
     }
 
     /** Renders the JSON Schema of a command's result as a value. */
-    private static final class ResultSchema implements Schema<Fields<?>> {
+    private static final class ResultSchema implements OutputSchema<OutputFields<?>> {
         @Override
-        public void write(JsonGenerator json, Fields<?> value) throws IOException {
+        public void write(JsonGenerator json, OutputFields<?> value) throws IOException {
             json.writeStartObject();
             value.describe(json);
             json.writeEndObject();

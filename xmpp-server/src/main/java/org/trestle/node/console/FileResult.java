@@ -14,10 +14,10 @@ import org.jspecify.annotations.Nullable;
 public record FileResult(List<String> lines, @Nullable String file) {
     private static final Pattern CONTENT = Pattern.compile("data:;name=([^;]*);.*", Pattern.DOTALL);
 
-    public static final Fields<FileResult> FIELDS = Fields.<FileResult>of()
-            .with("success", Schema.FLAG, saved -> true)
-            .with("messages", Schema.list(Schema.TEXT), FileResult::lines)
-            .optional("file", Schema.TEXT, FileResult::file)
+    public static final OutputFields<FileResult> FIELDS = OutputFields.<FileResult>of()
+            .with("success", OutputSchema.FLAG, saved -> true)
+            .with("messages", OutputSchema.list(OutputSchema.TEXT), FileResult::lines)
+            .optional("file", OutputSchema.TEXT, FileResult::file)
             .withText(saved -> Confirmation.FIELDS.text(new Confirmation(saved.lines())));
 
     public FileResult {

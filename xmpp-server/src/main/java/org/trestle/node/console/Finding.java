@@ -20,10 +20,10 @@ import org.trestle.turn.journal.TerminalEscaper;
 public record Finding(
         CheckOutcome outcome,
         Layer layer,
-        Set<ServerFunction> functions,
+        Set<DiagnosedFunction> functions,
         String description,
         String remedy,
-        Set<ServerFunction> mayStop) {
+        Set<DiagnosedFunction> mayStop) {
 
     /** The layers of the system to which a diagnostic check can belong, from lowest to highest. */
     public enum Layer {
@@ -45,12 +45,12 @@ public record Finding(
         TRUST
     }
 
-    public static final Fields<Finding> FIELDS = Fields.<Finding>of()
-            .with("layer", Schema.TEXT, finding -> finding.layer().name().toLowerCase(java.util.Locale.ROOT))
-            .with("stops", Schema.list(Schema.TEXT), Finding::stopped)
-            .with("words", Schema.TEXT, Finding::description)
-            .with("cure", Schema.TEXT, Finding::remedy)
-            .with("result", Schema.TEXT, finding -> finding.outcome().jsonName());
+    public static final OutputFields<Finding> FIELDS = OutputFields.<Finding>of()
+            .with("layer", OutputSchema.TEXT, finding -> finding.layer().name().toLowerCase(java.util.Locale.ROOT))
+            .with("stops", OutputSchema.list(OutputSchema.TEXT), Finding::stopped)
+            .with("words", OutputSchema.TEXT, Finding::description)
+            .with("cure", OutputSchema.TEXT, Finding::remedy)
+            .with("result", OutputSchema.TEXT, finding -> finding.outcome().jsonName());
 
     public Finding {
         functions = Set.copyOf(functions);
@@ -61,12 +61,16 @@ public record Finding(
      * Creates a finding for a problem. {@code stops} lists the server functions that the problem breaks; if it is
      * empty, the finding is only a warning.
      */
-    public Finding(Layer layer, Set<ServerFunction> stops, String description, String remedy) {
+    public Finding(Layer layer, Set<DiagnosedFunction> stops, String description, String remedy) {
         this(layer, stops, description, remedy, Set.of());
     }
 
     public Finding(
-            Layer layer, Set<ServerFunction> stops, String description, String remedy, Set<ServerFunction> mayStop) {
+            Layer layer,
+            Set<DiagnosedFunction> stops,
+            String description,
+            String remedy,
+            Set<DiagnosedFunction> mayStop) {
         this(CheckOutcome.FAILED, layer, stops, description, remedy, mayStop);
     }
 
@@ -76,7 +80,7 @@ public record Finding(
      * @param proves the server functions that this evidence proves to work from end to end; empty if it covers only a
      *     prerequisite
      */
-    public static Finding verified(Layer layer, Set<ServerFunction> proves, String evidence) {
+    public static Finding verified(Layer layer, Set<DiagnosedFunction> proves, String evidence) {
         return new Finding(CheckOutcome.VERIFIED, layer, proves, evidence, "", Set.of());
     }
 
@@ -86,7 +90,7 @@ public record Finding(
      * @param inDoubt the functions that must not be reported as working without this check
      * @param howToVerify what the operator can do to obtain the evidence
      */
-    public static Finding notVerified(Layer layer, Set<ServerFunction> inDoubt, String reason, String howToVerify) {
+    public static Finding notVerified(Layer layer, Set<DiagnosedFunction> inDoubt, String reason, String howToVerify) {
         return new Finding(CheckOutcome.NOT_VERIFIED, layer, inDoubt, reason, howToVerify, Set.of());
     }
 
@@ -121,12 +125,12 @@ public record Finding(
     }
 
     /** Returns the functions that fail because of this finding. */
-    public Set<ServerFunction> stops() {
+    public Set<DiagnosedFunction> stops() {
         return isProblem() ? functions : Set.of();
     }
 
     /** Returns the JSON names of the functions that fail. */
     public List<String> stopped() {
-        return stops().stream().sorted().map(ServerFunction::jsonName).toList();
+        return stops().stream().sorted().map(DiagnosedFunction::jsonName).toList();
     }
 }

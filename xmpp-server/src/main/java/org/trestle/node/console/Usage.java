@@ -53,14 +53,17 @@ public record Usage(String text, List<Parameter> arguments, List<Parameter> opti
      * @param choices the allowed values; empty if any value is allowed
      */
     public record Parameter(String name, Type type, boolean required, boolean repeated, List<String> choices) {
-        static final Fields<Parameter> FIELDS = Fields.<Parameter>of()
-                .with("name", Schema.TEXT, Parameter::name)
-                .with("type", Schema.TEXT, parameter -> parameter.type().name().toLowerCase(Locale.ROOT))
-                .with("required", Schema.FLAG, Parameter::required)
-                .with("repeated", Schema.FLAG, Parameter::repeated)
+        static final OutputFields<Parameter> FIELDS = OutputFields.<Parameter>of()
+                .with("name", OutputSchema.TEXT, Parameter::name)
+                .with(
+                        "type",
+                        OutputSchema.TEXT,
+                        parameter -> parameter.type().name().toLowerCase(Locale.ROOT))
+                .with("required", OutputSchema.FLAG, Parameter::required)
+                .with("repeated", OutputSchema.FLAG, Parameter::repeated)
                 .optional(
                         "words",
-                        Schema.list(Schema.TEXT),
+                        OutputSchema.list(OutputSchema.TEXT),
                         parameter -> parameter.choices().isEmpty() ? null : parameter.choices());
 
         /**

@@ -16,9 +16,9 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.node.console.CheckOutcome;
+import org.trestle.node.console.DiagnosedFunction;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.Finding.Layer;
-import org.trestle.node.console.ServerFunction;
 import org.trestle.node.dns.ExpectedRecords.ClusterTopology;
 import org.trestle.node.sessions.ClusterQuery;
 
@@ -95,7 +95,7 @@ public final class DnsCheck {
     }
 
     private CompletionStage<List<Finding>> found(ClusterTopology topology) {
-        return DnsSurvey.of(resolver, ExpectedRecords.services(topology))
+        return ResolverReplies.of(resolver, ExpectedRecords.services(topology))
                 .thenApplyAsync(
                         survey -> DnsLinter.findings(
                                 survey,
@@ -124,7 +124,10 @@ public final class DnsCheck {
     private static List<String> row(Finding finding) {
         String stops = String.join(
                 " ",
-                finding.stops().stream().sorted().map(ServerFunction::jsonName).toList());
+                finding.stops().stream()
+                        .sorted()
+                        .map(DiagnosedFunction::jsonName)
+                        .toList());
         return List.of(
                 stops,
                 finding.description(),
@@ -135,8 +138,8 @@ public final class DnsCheck {
     /** Decodes a finding from another node. Affected server functions that only a later version knows are ignored. */
     private static Finding finding(List<String> row) {
         Set<String> words = Set.of(row.get(0).split(" "));
-        Set<ServerFunction> stops = EnumSet.noneOf(ServerFunction.class);
-        Arrays.stream(ServerFunction.values())
+        Set<DiagnosedFunction> stops = EnumSet.noneOf(DiagnosedFunction.class);
+        Arrays.stream(DiagnosedFunction.values())
                 .filter(purpose -> words.contains(purpose.jsonName()))
                 .forEach(stops::add);
         // Nodes of earlier versions send only problems, without an outcome.

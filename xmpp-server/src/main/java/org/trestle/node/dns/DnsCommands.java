@@ -18,18 +18,18 @@ import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.DiagnosedFunction;
 import org.trestle.node.console.Finding;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
-import org.trestle.node.console.ServerFunction;
 import org.trestle.node.dns.DnsCheck.ObservedFinding;
 import org.trestle.node.dns.DnsCheck.Report;
 import org.trestle.node.dns.ExpectedRecords.ClusterTopology;
 import org.trestle.node.dns.ExpectedRecords.ZoneRecord;
-import org.trestle.node.settings.DnsState;
-import org.trestle.node.settings.DnsState.Zone;
-import org.trestle.node.settings.NodeStateManager;
+import org.trestle.node.settings.LocalDnsSettings;
+import org.trestle.node.settings.LocalDnsSettings.Zone;
+import org.trestle.node.settings.LocalNodeSettingsManager;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.turn.journal.TerminalEscaper;
 import org.xbill.DNS.Name;
@@ -49,59 +49,66 @@ public final class DnsCommands implements Capability {
      *
      * @param systemResolvers the host's resolvers, which are used where no forward zone applies
      */
-    private record DnsSettings(DnsState state, List<String> systemResolvers) {}
+    private record DnsSettings(LocalDnsSettings state, List<String> systemResolvers) {}
 
-    private static final Fields<DnsSettings> SETTINGS = Fields.<DnsSettings>of()
-            .with("Resolvers of this host", "resolvers", Schema.list(Schema.TEXT), DnsSettings::systemResolvers)
+    private static final OutputFields<DnsSettings> SETTINGS = OutputFields.<DnsSettings>of()
+            .with(
+                    "Resolvers of this host",
+                    "resolvers",
+                    OutputSchema.list(OutputSchema.TEXT),
+                    DnsSettings::systemResolvers)
             .with(
                     "Forward zones",
                     "forwardZones",
-                    Schema.column(Schema.TEXT),
+                    OutputSchema.column(OutputSchema.TEXT),
                     shown -> shown.state().zones().stream()
                             .map(zone -> zone.domain() + " " + zone.server())
                             .toList())
             .with(
                     "Records of this node",
                     "records",
-                    Schema.column(Schema.TEXT),
+                    OutputSchema.column(OutputSchema.TEXT),
                     shown -> shown.state().records());
 
-    private static final Fields<Record> RECORD = Fields.<Record>of()
-            .with("name", Schema.TEXT, Record::getName)
-            .with("type", Schema.TEXT, record -> Type.string(record.getType()))
-            .with("seconds", Schema.NUMBER, Record::getTTL)
-            .with("data", Schema.TEXT, Record::rdataToString);
+    private static final OutputFields<Record> RECORD = OutputFields.<Record>of()
+            .with("name", OutputSchema.TEXT, Record::getName)
+            .with("type", OutputSchema.TEXT, record -> Type.string(record.getType()))
+            .with("seconds", OutputSchema.NUMBER, Record::getTTL)
+            .with("data", OutputSchema.TEXT, Record::rdataToString);
 
-    private static final Fields<List<Record>> RECORDS =
-            Fields.lines("records", RECORD, record -> TerminalEscaper.of(ZoneRecordFormat.format(record)), "nothing");
+    private static final OutputFields<List<Record>> RECORDS = OutputFields.lines(
+            "records", RECORD, record -> TerminalEscaper.of(ZoneRecordFormat.format(record)), "nothing");
 
     private record Expected(List<ZoneRecord> lines, String browsers) {}
 
-    private static final Fields<ZoneRecord> LINE = Fields.<ZoneRecord>of()
-            .with("name", Schema.TEXT, ZoneRecord::owner)
-            .with("type", Schema.TEXT, ZoneRecord::type)
-            .with("seconds", Schema.NUMBER, line -> ExpectedRecords.TTL_SECONDS)
-            .with("data", Schema.TEXT, ZoneRecord::data);
+    private static final OutputFields<ZoneRecord> LINE = OutputFields.<ZoneRecord>of()
+            .with("name", OutputSchema.TEXT, ZoneRecord::owner)
+            .with("type", OutputSchema.TEXT, ZoneRecord::type)
+            .with("seconds", OutputSchema.NUMBER, line -> ExpectedRecords.TTL_SECONDS)
+            .with("data", OutputSchema.TEXT, ZoneRecord::data);
 
-    private static final Fields<Expected> EXPECTED = Fields.<Expected>of()
-            .with("records", Schema.list(LINE), Expected::lines)
-            .with("browsers", Schema.TEXT, Expected::browsers)
+    private static final OutputFields<Expected> EXPECTED = OutputFields.<Expected>of()
+            .with("records", OutputSchema.list(LINE), Expected::lines)
+            .with("browsers", OutputSchema.TEXT, Expected::browsers)
             .withText(expected ->
                     expected.lines().stream().map(line -> line + "\n").collect(Collectors.joining()) + "; "
                             + expected.browsers() + "\n");
 
-    private static final Fields<ObservedFinding> SEEN = Fields.<ObservedFinding>of()
-            .with("stops", Schema.list(Schema.TEXT), seen -> seen.finding().stopped())
-            .with("words", Schema.TEXT, seen -> seen.finding().description())
-            .with("cure", Schema.TEXT, seen -> seen.finding().remedy())
-            .with("nodes", Schema.list(Schema.TEXT), ObservedFinding::nodes)
-            .with("result", Schema.TEXT, seen -> seen.finding().outcome().jsonName());
+    private static final OutputFields<ObservedFinding> SEEN = OutputFields.<ObservedFinding>of()
+            .with(
+                    "stops",
+                    OutputSchema.list(OutputSchema.TEXT),
+                    seen -> seen.finding().stopped())
+            .with("words", OutputSchema.TEXT, seen -> seen.finding().description())
+            .with("cure", OutputSchema.TEXT, seen -> seen.finding().remedy())
+            .with("nodes", OutputSchema.list(OutputSchema.TEXT), ObservedFinding::nodes)
+            .with("result", OutputSchema.TEXT, seen -> seen.finding().outcome().jsonName());
 
-    private static final Fields<Report> REPORT = Fields.<Report>of()
-            .with("success", Schema.FLAG, Report::isOk)
-            .with("findings", Schema.list(SEEN), Report::seen)
-            .with("silentNodes", Schema.list(Schema.TEXT), Report::unreachable)
-            .with("result", Schema.TEXT, report -> report.outcome().jsonName())
+    private static final OutputFields<Report> REPORT = OutputFields.<Report>of()
+            .with("success", OutputSchema.FLAG, Report::isOk)
+            .with("findings", OutputSchema.list(SEEN), Report::seen)
+            .with("silentNodes", OutputSchema.list(OutputSchema.TEXT), Report::unreachable)
+            .with("result", OutputSchema.TEXT, report -> report.outcome().jsonName())
             .withText(DnsCommands::text)
             .exit(report -> report.isOk() ? 0 : 1);
 
@@ -114,7 +121,7 @@ public final class DnsCommands implements Capability {
      * @param connected whether call bridges are configured and all of them are connected
      */
     public record Dependencies(
-            NodeStateManager changes,
+            LocalNodeSettingsManager changes,
             DnsResolver resolver,
             ClusterTopologySource topologySource,
             DnsCheck check,
@@ -195,7 +202,7 @@ public final class DnsCommands implements Capability {
         List<Finding> found = Await.done(dependencies.check().checkLocally().toCompletableFuture(), DnsCheck.TIMEOUT);
         boolean connected = dependencies.connected().getAsBoolean();
         return found.stream()
-                .map(finding -> connected && finding.stops().equals(Set.of(ServerFunction.BRIDGES))
+                .map(finding -> connected && finding.stops().equals(Set.of(DiagnosedFunction.BRIDGES))
                         ? new Finding(
                                 finding.layer(),
                                 Set.of(),
@@ -207,8 +214,8 @@ public final class DnsCommands implements Capability {
     }
 
     @Override
-    public Set<ServerFunction> diagnosedFunctions() {
-        return Set.of(ServerFunction.LOGINS, ServerFunction.BRIDGES);
+    public Set<DiagnosedFunction> diagnosedFunctions() {
+        return Set.of(DiagnosedFunction.LOGINS, DiagnosedFunction.BRIDGES);
     }
 
     private DnsSettings show() {
@@ -375,7 +382,7 @@ public final class DnsCommands implements Capability {
                 .toList();
         String line = ZoneRecordFormat.format(typed);
         change(add, !same.isEmpty(), "rr", state -> {
-            DnsState others = state;
+            LocalDnsSettings others = state;
             for (String each : same) {
                 others = others.without(each);
             }
@@ -385,7 +392,8 @@ public final class DnsCommands implements Capability {
                 add ? "added the local record " + line : "removed the local record " + String.join(", ", same));
     }
 
-    private void change(boolean add, boolean exists, String subject, java.util.function.UnaryOperator<DnsState> change)
+    private void change(
+            boolean add, boolean exists, String subject, java.util.function.UnaryOperator<LocalDnsSettings> change)
             throws ConsoleException {
         if (!add && !exists) {
             throw new ConsoleException(ErrorCategory.MISSING, "there is no such " + subject + "; \"dns\" shows them");

@@ -14,22 +14,22 @@ import java.util.Map;
 import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
+import org.trestle.node.console.DiagnosedFunction;
 import org.trestle.node.console.DurationText;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.Finding.Layer;
-import org.trestle.node.console.ServerFunction;
 import org.trestle.node.dns.ExpectedRecords.SrvService;
 import org.trestle.node.dns.ExpectedRecords.ZoneRecord;
 import org.xbill.DNS.Name;
 import org.xbill.DNS.SRVRecord;
 
-/** Analyzes a {@link DnsSurvey} for common DNS configuration mistakes. */
+/** Analyzes a {@link ResolverReplies} for common DNS configuration mistakes. */
 final class DnsLinter {
     private static final int DEFAULT_CLIENT_PORT = 5222;
     private static final Duration MAX_TTL = Duration.ofHours(1);
     private static final String FLUSH = "wait until the cached answer expires, or flush the cache of that resolver";
 
-    private final DnsSurvey survey;
+    private final ResolverReplies survey;
     private final List<ZoneRecord> lines;
     private final Map<String, Set<InetAddress>> nodes;
     private Set<InetSocketAddress> dead = Set.of();
@@ -46,7 +46,7 @@ final class DnsLinter {
 
     private final Set<Name> reported = new HashSet<>();
 
-    private DnsLinter(DnsSurvey survey, List<ZoneRecord> lines, Map<String, Set<InetAddress>> nodes) {
+    private DnsLinter(ResolverReplies survey, List<ZoneRecord> lines, Map<String, Set<InetAddress>> nodes) {
         this.survey = survey;
         this.lines = lines;
         this.nodes = nodes;
@@ -58,7 +58,7 @@ final class DnsLinter {
      * @param lines the records that should be published
      * @param nodes the addresses of each node
      */
-    static List<Finding> findings(DnsSurvey survey, List<ZoneRecord> lines, Map<String, Set<InetAddress>> nodes) {
+    static List<Finding> findings(ResolverReplies survey, List<ZoneRecord> lines, Map<String, Set<InetAddress>> nodes) {
         DnsLinter lint = new DnsLinter(survey, lines, nodes);
         lint.dead = lint.dead();
         survey.services().forEach(lint::service);
@@ -72,7 +72,7 @@ final class DnsLinter {
                 .filter(tries -> tries.stream().anyMatch(DnsReply::answered))
                 .toList();
         List<List<DnsReply>> withAnswer = answering.stream()
-                .filter(tries -> !DnsSurvey.records(tries).isEmpty())
+                .filter(tries -> !ResolverReplies.records(tries).isEmpty())
                 .toList();
         if (answering.isEmpty()) {
             if (wanted.isNeeded()) {
@@ -86,7 +86,8 @@ final class DnsLinter {
         }
         disagreement(wanted, answering);
         Map<String, SRVRecord> all = new LinkedHashMap<>();
-        withAnswer.forEach(tries -> DnsSurvey.records(tries).forEach(record -> all.putIfAbsent(key(record), record)));
+        withAnswer.forEach(
+                tries -> ResolverReplies.records(tries).forEach(record -> all.putIfAbsent(key(record), record)));
         faultyHosts.clear();
         boolean allWrong = all.values().stream().noneMatch(record -> isCorrect(wanted, record));
         all.values().forEach(record -> record(wanted, record, allWrong));
@@ -201,7 +202,7 @@ final class DnsLinter {
         // do not.
         Set<InetAddress> itself = survey.addresses(DnsReply.name(wanted.domain()));
         String peers = wanted.purpose() == null ? "other servers" : "clients";
-        boolean isFound = wanted.purpose() != ServerFunction.BRIDGES
+        boolean isFound = wanted.purpose() != DiagnosedFunction.BRIDGES
                 && wanted.ports().contains(wanted.purpose() == null ? ServerLookup.DEFAULT_PORT : DEFAULT_CLIENT_PORT)
                 && nodes.values().stream().anyMatch(node -> !Collections.disjoint(node, itself));
         boolean isDirect = !isFound && hasOtherRecord(wanted);
@@ -225,7 +226,7 @@ final class DnsLinter {
                 .filter(other -> other.getKey().purpose() == missing.purpose()
                         && other.getKey().domain().equals(missing.domain()))
                 .anyMatch(other -> other.getValue().stream()
-                        .flatMap(tries -> DnsSurvey.records(tries).stream())
+                        .flatMap(tries -> ResolverReplies.records(tries).stream())
                         .anyMatch(record -> isCorrect(other.getKey(), record)));
     }
 
@@ -262,7 +263,7 @@ final class DnsLinter {
 
     /** Returns whether all returned records are correct and together cover every node. */
     private boolean isComplete(SrvService wanted, List<DnsReply> tries) {
-        Set<SRVRecord> records = DnsSurvey.records(tries);
+        Set<SRVRecord> records = ResolverReplies.records(tries);
         Set<InetAddress> named = new HashSet<>();
         records.forEach(record -> named.addAll(survey.addresses(record.getTarget())));
         return records.stream()
@@ -278,7 +279,7 @@ final class DnsLinter {
     }
 
     private static List<String> reported(List<DnsReply> tries) {
-        List<String> reported = DnsSurvey.records(tries).stream()
+        List<String> reported = ResolverReplies.records(tries).stream()
                 .map(DnsLinter::key)
                 .sorted()
                 .distinct()
@@ -292,7 +293,7 @@ final class DnsLinter {
     }
 
     private void record(SrvService wanted, SRVRecord record, boolean allWrong) {
-        Set<ServerFunction> stops = allWrong && wanted.isNeeded() ? wanted.functions() : Set.of();
+        Set<DiagnosedFunction> stops = allWrong && wanted.isNeeded() ? wanted.functions() : Set.of();
         Name target = record.getTarget();
         String subject = "a record of " + DnsReply.describe(wanted.owner()) + " (" + key(record) + ")";
         if (target.equals(Name.root)) {
@@ -336,7 +337,7 @@ final class DnsLinter {
      * Adds a finding for a faulty SRV target host. Several services can name the same host, so a warning is added only
      * once per host. An outage ({@code stops} is not empty) is always added.
      */
-    private void host(Name target, Set<ServerFunction> stops, String describe, String remedy) {
+    private void host(Name target, Set<DiagnosedFunction> stops, String describe, String remedy) {
         faultyHosts.add(target);
         if (reported.add(target) || !stops.isEmpty()) {
             add(stops, describe, remedy);
@@ -355,7 +356,7 @@ final class DnsLinter {
         return addresses.stream().map(InetAddress::getHostAddress).collect(Collectors.joining(", "));
     }
 
-    private void add(Set<ServerFunction> stops, String describe, String remedy) {
+    private void add(Set<DiagnosedFunction> stops, String describe, String remedy) {
         found.add(new Finding(Layer.NAMES, stops, describe, remedy));
     }
 }

@@ -17,7 +17,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.node.settings.DnsState;
+import org.trestle.node.settings.LocalDnsSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.xbill.DNS.AAAARecord;
 import org.xbill.DNS.ARecord;
@@ -44,7 +44,7 @@ public final class DnsResolver {
     private static final Duration LOOKUP_TIMEOUT = Duration.ofMillis(2500);
     private static final int MAX_CACHE_SECONDS = 60;
 
-    private final Supplier<DnsState> state;
+    private final Supplier<LocalDnsSettings> state;
     private final Supplier<List<InetSocketAddress>> hostResolvers;
     private final Function<InetSocketAddress, org.xbill.DNS.Resolver> clientFactory;
     private final Cache cache = new Cache(DClass.IN);
@@ -53,13 +53,13 @@ public final class DnsResolver {
      * @param state supplies the current DNS settings
      * @param hostResolvers supplies the host's resolvers; see {@link #readSystemResolvers}
      */
-    public DnsResolver(Supplier<DnsState> state, Supplier<List<InetSocketAddress>> hostResolvers) {
+    public DnsResolver(Supplier<LocalDnsSettings> state, Supplier<List<InetSocketAddress>> hostResolvers) {
         this(state, hostResolvers, DnsResolver::over);
     }
 
     /** @param clientFactory creates the client that queries a server */
     DnsResolver(
-            Supplier<DnsState> state,
+            Supplier<LocalDnsSettings> state,
             Supplier<List<InetSocketAddress>> hostResolvers,
             Function<InetSocketAddress, org.xbill.DNS.Resolver> clientFactory) {
         this.state = state;
@@ -75,10 +75,10 @@ public final class DnsResolver {
      * @param server the address of the only server to query; null for the resolvers of this host
      */
     public static DnsResolver withoutNode(@Nullable String server) throws ConsoleException {
-        DnsState state = server == null
-                ? DnsState.SYSTEM_DEFAULT
-                : DnsState.SYSTEM_DEFAULT.with(
-                        new DnsState.Zone(".", ResolverAddress.format(ResolverAddress.of(server))));
+        LocalDnsSettings state = server == null
+                ? LocalDnsSettings.SYSTEM_DEFAULT
+                : LocalDnsSettings.SYSTEM_DEFAULT.with(
+                        new LocalDnsSettings.Zone(".", ResolverAddress.format(ResolverAddress.of(server))));
         return new DnsResolver(() -> state, DnsResolver::readSystemResolvers);
     }
 
@@ -106,16 +106,16 @@ public final class DnsResolver {
 
     /** Returns the servers to query for this name. */
     List<InetSocketAddress> servers(Name name) {
-        List<DnsState.Zone> around = state.get().zones().stream()
+        List<LocalDnsSettings.Zone> around = state.get().zones().stream()
                 .filter(zone -> name.subdomain(DnsReply.name(zone.domain())))
-                .sorted(Comparator.comparing(
-                        (DnsState.Zone zone) -> -DnsReply.name(zone.domain()).labels()))
+                .sorted(Comparator.comparing((LocalDnsSettings.Zone zone) ->
+                        -DnsReply.name(zone.domain()).labels()))
                 .toList();
         if (around.isEmpty()) {
             return hostResolvers.get();
         }
         List<InetSocketAddress> servers = new ArrayList<>();
-        for (DnsState.Zone zone : around) {
+        for (LocalDnsSettings.Zone zone : around) {
             if (zone.domain().equals(around.get(0).domain())) {
                 try {
                     servers.add(ResolverAddress.of(zone.server()));

@@ -11,8 +11,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.stream.Stream;
-import org.trestle.cluster.api.Failures;
-import org.trestle.net.HostNames;
+import org.trestle.cluster.api.FailureCauses;
+import org.trestle.net.SubjectAltNames;
 import org.trestle.xmpp.federation.connect.FederationNetwork.Target;
 import org.xbill.DNS.Name;
 import org.xbill.DNS.Record;
@@ -41,7 +41,7 @@ public final class ServerLookup {
      * {@link FederationNetwork#targets}.
      */
     public CompletionStage<List<Target>> targets(String domain) {
-        String host = HostNames.ascii(domain);
+        String host = SubjectAltNames.ascii(domain);
         List<Target> fallback = List.of(new Target(host, DEFAULT_PORT, false));
         if (NetUtil.createInetAddressFromIpAddressString(host) != null) {
             return CompletableFuture.completedFuture(fallback);
@@ -101,7 +101,7 @@ public final class ServerLookup {
             return CompletableFuture.supplyAsync(() -> resolver.lookup(name, type), executor)
                     .thenCompose(lookup -> lookup)
                     .exceptionallyCompose(failed -> {
-                        Throwable cause = Failures.cause(failed);
+                        Throwable cause = FailureCauses.cause(failed);
                         return cause instanceof NoSuchDomainException || cause instanceof NoSuchRRSetException
                                 ? CompletableFuture.completedFuture(List.of())
                                 : CompletableFuture.failedFuture(

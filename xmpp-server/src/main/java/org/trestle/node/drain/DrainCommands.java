@@ -40,24 +40,24 @@ public final class DrainCommands implements Capability {
                         "node status",
                         "",
                         "shows this node's sessions, call bridges and relayed calls, and whether it is draining",
-                        NodeReport.FIELDS,
+                        NodeDrainReport.FIELDS,
                         (commands, request) -> commands.drain.report()),
                 CommandDefinition.change(
                         "node drain",
                         "[<on|off>] [--wait [TIME]] [--force]",
                         "drains this node before a shutdown: moves leadership, clients, call bridges and new "
                                 + "calls to other nodes; --wait: waits until it is empty",
-                        NodeReport.FIELDS,
+                        NodeDrainReport.FIELDS,
                         DrainCommands::drain),
                 CommandDefinition.change(
                         "node undrain",
                         "",
                         "ends a drain; the node accepts clients, call bridges and calls again",
-                        NodeReport.FIELDS,
+                        NodeDrainReport.FIELDS,
                         (commands, request) -> commands.undrain()));
     }
 
-    private NodeReport drain(Request request) throws ConsoleException {
+    private NodeDrainReport drain(Request request) throws ConsoleException {
         String word = request.argumentOrNull(0);
         boolean on = !"off".equalsIgnoreCase(word);
         if (on && word != null && !word.equalsIgnoreCase("on")) {
@@ -76,7 +76,7 @@ public final class DrainCommands implements Capability {
         return request.has(WAIT) ? awaitEmpty(request, timeout) : drain.report();
     }
 
-    private NodeReport undrain() throws ConsoleException {
+    private NodeDrainReport undrain() throws ConsoleException {
         drain.end();
         return drain.report();
     }
@@ -89,10 +89,10 @@ public final class DrainCommands implements Capability {
     }
 
     /** Waits until the drain has finished, and reports its progress. */
-    private NodeReport awaitEmpty(Request request, Duration timeout) throws ConsoleException {
+    private NodeDrainReport awaitEmpty(Request request, Duration timeout) throws ConsoleException {
         long start = System.nanoTime();
         String lastReported = "";
-        NodeReport now = drain.report();
+        NodeDrainReport now = drain.report();
         while (!now.isEmpty()) {
             if (System.nanoTime() - start >= timeout.toNanos()) {
                 throw new ConsoleException(

@@ -26,7 +26,7 @@ final class DrainTargets implements RedirectTargets {
     private final int sharedPort;
     private final ClusterQuery clusterQuery;
     private final PublicNames publicNames;
-    private volatile RedirectNodes nodes = new RedirectNodes(List.of(), 0);
+    private volatile RedirectTargetSelector nodes = new RedirectTargetSelector(List.of(), 0);
 
     /**
      * Creates the tracker, and answers the same RPC from other nodes.
@@ -60,7 +60,7 @@ final class DrainTargets implements RedirectTargets {
     }
 
     private void update(Replies answers) {
-        List<RedirectNodes.Target> accepting = new ArrayList<>();
+        List<RedirectTargetSelector.Target> accepting = new ArrayList<>();
         List<Peer> peers = cluster.status().peers();
         for (Peer peer : peers) {
             List<List<String>> update = answers.rows().get(ClusterQuery.name(peer, peers));
@@ -69,10 +69,10 @@ final class DrainTargets implements RedirectTargets {
                 int open = update == null || update.get(0).size() < 2
                         ? 0
                         : Integer.parseInt(update.get(0).get(1));
-                accepting.add(new RedirectNodes.Target(peer.client(), publicNames.of(peer.id()), port, open));
+                accepting.add(new RedirectTargetSelector.Target(peer.client(), publicNames.of(peer.id()), port, open));
             }
         }
-        nodes = new RedirectNodes(List.copyOf(accepting), sharedPort);
+        nodes = new RedirectTargetSelector(List.copyOf(accepting), sharedPort);
     }
 
     private boolean isEligible(Peer peer) {

@@ -227,7 +227,7 @@ public final class NodeDrain {
         return until(() -> false, POLL_INTERVAL.multipliedBy(5));
     }
 
-    NodeReport report() throws ConsoleException {
+    NodeDrainReport report() throws ConsoleException {
         ClusterStatus status = dependencies.cluster().status();
         String name = status.peers().stream()
                 .filter(peer -> peer.id().equals(status.self()))
@@ -236,7 +236,7 @@ public final class NodeDrain {
                 .orElse(status.self().value());
         Instant since = draining.all().get(status.self());
         Instant now = dependencies.timers().now();
-        return new NodeReport(
+        return new NodeDrainReport(
                 name,
                 describeAccepted(status.role()),
                 on,

@@ -4,8 +4,8 @@ import io.netty.util.NetUtil;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.regex.Pattern;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.edge.protocol.TunnelIdentity;
 
 /**
@@ -21,7 +21,7 @@ public record EdgeRecord(
     public static final int DEFAULT_TUNNEL_PORT = 5291;
 
     private static final Pattern NAME = Pattern.compile("[a-z0-9]([a-z0-9._-]{0,61}[a-z0-9])?");
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     public static boolean isValidName(String name) {
         return NAME.matcher(name).matches();
@@ -51,7 +51,7 @@ public record EdgeRecord(
 
     byte[] encode() {
         return FORMAT.write(out -> {
-            ByteFormat.bytes(out, address.getAddress().getAddress());
+            VersionedEncoding.bytes(out, address.getAddress().getAddress());
             out.writeShort(address.getPort());
             out.writeUTF(fingerprint);
             clusterIdentity.write(out);
@@ -64,7 +64,8 @@ public record EdgeRecord(
                 row.value(),
                 in -> new EdgeRecord(
                         row.key(),
-                        new InetSocketAddress(InetAddress.getByAddress(ByteFormat.bytes(in)), in.readUnsignedShort()),
+                        new InetSocketAddress(
+                                InetAddress.getByAddress(VersionedEncoding.bytes(in)), in.readUnsignedShort()),
                         in.readUTF(),
                         TunnelIdentity.read(in),
                         in.readBoolean()));

@@ -14,7 +14,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.UnreadableException;
+import org.trestle.cluster.api.UnreadableDataException;
 import org.trestle.node.shell.ConsoleException;
 
 /**
@@ -86,7 +86,7 @@ public final class EdgeStore {
         for (Row row : tables.rows(table)) {
             try {
                 values.add(decoder.apply(row));
-            } catch (UnreadableException unreadable) {
+            } catch (UnreadableDataException unreadable) {
                 log.warn("{}", unreadable.about("the row " + row.key() + " of the table " + table));
             }
         }

@@ -5,8 +5,8 @@ import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.List;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.net.ServerIdentity;
 import org.trestle.node.pki.CertificateSubject;
 import org.trestle.node.pki.Certificates;
@@ -25,7 +25,7 @@ import org.trestle.node.settings.HostedDomain;
  *     stored
  */
 public record PublishedName(String name, HostedDomain.Identity identity, boolean generated, boolean complete) {
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     /** Creates a published name that uses the certificate that the operator supplied. */
     public static PublishedName of(String name, ServerIdentity given) {
@@ -69,7 +69,7 @@ public record PublishedName(String name, HostedDomain.Identity identity, boolean
         return FORMAT.write(out -> {
             out.writeBoolean(generated);
             out.writeBoolean(complete);
-            ByteFormat.bytes(out, new HostedDomain(name, identity).encode());
+            VersionedEncoding.bytes(out, new HostedDomain(name, identity).encode());
         });
     }
 
@@ -78,7 +78,7 @@ public record PublishedName(String name, HostedDomain.Identity identity, boolean
             boolean generated = in.readBoolean();
             boolean complete = in.readBoolean();
             HostedDomain.Identity identity =
-                    HostedDomain.decode(row.key(), ByteFormat.bytes(in)).identity();
+                    HostedDomain.decode(row.key(), VersionedEncoding.bytes(in)).identity();
             if (identity == null) {
                 throw new IOException("its certificate has an unknown format");
             }

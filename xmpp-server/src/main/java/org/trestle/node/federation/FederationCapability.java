@@ -12,9 +12,9 @@ import org.trestle.node.console.Await;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.DiagnosedFunction;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.Finding.Layer;
-import org.trestle.node.console.ServerFunction;
 import org.trestle.node.settings.FederatedDomains;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
@@ -33,7 +33,7 @@ public final class FederationCapability implements Capability {
     private final IntSupplier featureLevel;
     private final SharedSettings settings;
     private final FederationStore store;
-    private final FederationSurvey survey;
+    private final FederationStatusCollector survey;
     private final Supplier<@Nullable FederationControl> local;
 
     /** @param local supplies the service of this node, or null while XMPP is not running */
@@ -46,7 +46,7 @@ public final class FederationCapability implements Capability {
         this.featureLevel = featureLevel;
         this.settings = settings;
         this.store = new FederationStore(cluster.tables());
-        this.survey = new FederationSurvey(cluster, local);
+        this.survey = new FederationStatusCollector(cluster, local);
         this.local = local;
     }
 
@@ -71,7 +71,7 @@ public final class FederationCapability implements Capability {
     }
 
     @Override
-    public Set<ServerFunction> diagnosedFunctions() {
+    public Set<DiagnosedFunction> diagnosedFunctions() {
         return Set.of();
     }
 
@@ -83,7 +83,7 @@ public final class FederationCapability implements Capability {
             return List.of();
         }
         List<Finding> found = new ArrayList<>();
-        FederationSurvey.Report report = survey.query();
+        FederationStatusCollector.Report report = survey.query();
         report.portFailures()
                 .forEach(failure -> found.add(new Finding(
                         Layer.MACHINE,

@@ -19,14 +19,14 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Tables;
-import org.trestle.net.HostNames;
+import org.trestle.net.SubjectAltNames;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
 import org.trestle.node.dns.ServerLookup;
 import org.trestle.node.edge.EdgeStore;
 import org.trestle.node.pki.Certificates;
@@ -50,38 +50,44 @@ final class FederationCommands {
     private static final int MAX_AUTHORITY_BYTES = 64 * 1024;
     private static final Pattern ROUTE = Pattern.compile("(?:\\[([^]]+)]|([^:\\s]+))(?::(\\d{1,5}))?");
 
-    private static final Fields<DomainRule> RULE = Fields.<DomainRule>of()
-            .with("domain", Schema.TEXT, DomainRule::domain)
-            .with("allowed", Schema.FLAG, DomainRule::allowed)
-            .with("route", Schema.TEXT, DomainRule::route)
-            .with("verifyCertificate", Schema.FLAG, DomainRule::verifyCertificate)
-            .with("bidirectional", Schema.FLAG, DomainRule::bidirectional);
+    private static final OutputFields<DomainRule> RULE = OutputFields.<DomainRule>of()
+            .with("domain", OutputSchema.TEXT, DomainRule::domain)
+            .with("allowed", OutputSchema.FLAG, DomainRule::allowed)
+            .with("route", OutputSchema.TEXT, DomainRule::route)
+            .with("verifyCertificate", OutputSchema.FLAG, DomainRule::verifyCertificate)
+            .with("bidirectional", OutputSchema.FLAG, DomainRule::bidirectional);
 
-    private static final Fields<FederationPolicy> POLICY = Fields.<FederationPolicy>of()
-            .with("Mode", "mode", Schema.TEXT, policy -> policy.mode().label())
-            .with("rules", Schema.list(RULE), FederationCommands::rules)
+    private static final OutputFields<FederationPolicy> POLICY = OutputFields.<FederationPolicy>of()
+            .with("Mode", "mode", OutputSchema.TEXT, policy -> policy.mode().label())
+            .with("rules", OutputSchema.list(RULE), FederationCommands::rules)
             .with(
                     "Rule",
                     "ruleDescriptions",
-                    Schema.column(Schema.TEXT),
+                    OutputSchema.column(OutputSchema.TEXT),
                     policy -> rules(policy).stream()
                             .map(FederationCommands::describe)
                             .toList())
-            .with("Private networks", "networks", Schema.list(Schema.TEXT), FederationPolicy::networks)
+            .with("Private networks", "networks", OutputSchema.list(OutputSchema.TEXT), FederationPolicy::networks)
             .with(
                     "Additional CAs",
                     "authorities",
-                    Schema.list(Schema.TEXT),
+                    OutputSchema.list(OutputSchema.TEXT),
                     policy -> policy.authorities().keySet())
-            .with("Outbound path", "outbound", Schema.TEXT, policy -> policy.throughEdge() ? "edge" : "direct");
+            .with("Outbound path", "outbound", OutputSchema.TEXT, policy -> policy.throughEdge() ? "edge" : "direct");
 
-    private static final Fields<List<Map.Entry<FederationLimit, Integer>>> LIMITS = Fields.lines(
+    private static final OutputFields<List<Map.Entry<FederationLimit, Integer>>> LIMITS = OutputFields.lines(
             "limits",
-            Fields.<Map.Entry<FederationLimit, Integer>>of()
-                    .with("name", Schema.TEXT, limit -> limit.getKey().label())
-                    .with("value", Schema.NUMBER, Map.Entry::getValue)
-                    .with("default", Schema.NUMBER, limit -> limit.getKey().defaultValue())
-                    .with("description", Schema.TEXT, limit -> limit.getKey().description()),
+            OutputFields.<Map.Entry<FederationLimit, Integer>>of()
+                    .with("name", OutputSchema.TEXT, limit -> limit.getKey().label())
+                    .with("value", OutputSchema.NUMBER, Map.Entry::getValue)
+                    .with(
+                            "default",
+                            OutputSchema.NUMBER,
+                            limit -> limit.getKey().defaultValue())
+                    .with(
+                            "description",
+                            OutputSchema.TEXT,
+                            limit -> limit.getKey().description()),
             limit -> String.format(
                     Locale.ROOT,
                     "%-23s %7d  %s",
@@ -94,9 +100,10 @@ final class FederationCommands {
     private final IntSupplier featureLevel;
     private final SharedSettings settings;
     private final FederationStore store;
-    private final FederationSurvey survey;
+    private final FederationStatusCollector survey;
 
-    FederationCommands(Cluster cluster, IntSupplier featureLevel, SharedSettings settings, FederationSurvey survey) {
+    FederationCommands(
+            Cluster cluster, IntSupplier featureLevel, SharedSettings settings, FederationStatusCollector survey) {
         this.cluster = cluster;
         this.featureLevel = featureLevel;
         this.settings = settings;
@@ -278,7 +285,7 @@ final class FederationCommands {
             throw new ConsoleException(
                     "\"" + text + "\" is not a route, such as xmpp.example.org, 10.0.0.7:5269 or [fd00::7]:5269");
         }
-        return new DomainRule.Route(HostNames.ascii(host), port, request.has("--direct-tls"));
+        return new DomainRule.Route(SubjectAltNames.ascii(host), port, request.has("--direct-tls"));
     }
 
     private Confirmation deny(Request request) throws ConsoleException {

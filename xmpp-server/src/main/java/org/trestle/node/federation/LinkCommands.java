@@ -14,17 +14,17 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
-import org.trestle.node.federation.FederationSurvey.Link;
-import org.trestle.node.federation.FederationSurvey.Refusal;
-import org.trestle.node.federation.FederationSurvey.Report;
+import org.trestle.node.federation.FederationStatusCollector.Link;
+import org.trestle.node.federation.FederationStatusCollector.Refusal;
+import org.trestle.node.federation.FederationStatusCollector.Report;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.turn.journal.TerminalEscaper;
 import org.trestle.xmpp.federation.FederationControl;
-import org.trestle.xmpp.federation.connect.ConnectionStep;
+import org.trestle.xmpp.federation.connect.ConnectionStepResult;
 import org.trestle.xmpp.federation.policy.DomainPair;
 import org.trestle.xmpp.federation.policy.FederationPolicy;
 import org.trestle.xmpp.federation.policy.FederationStore;
@@ -33,30 +33,30 @@ import org.trestle.xmpp.federation.policy.FederationStore;
 final class LinkCommands {
     private static final Duration PROBE_TIMEOUT = Duration.ofSeconds(60);
 
-    private static final Fields<Link> LINK = Fields.<Link>of()
-            .with("node", Schema.TEXT, Link::node)
-            .with("local", Schema.TEXT, Link::local)
-            .with("remote", Schema.TEXT, Link::remote)
-            .with("direction", Schema.TEXT, Link::direction)
-            .with("state", Schema.TEXT, Link::state)
-            .with("address", Schema.TEXT, Link::address)
-            .with("authentication", Schema.TEXT, Link::authentication)
-            .with("streamManagement", Schema.TEXT, Link::management)
-            .with("since", Schema.TEXT, Link::since)
-            .with("sent", Schema.NUMBER, Link::sent)
-            .with("received", Schema.NUMBER, Link::received)
-            .with("queued", Schema.NUMBER, Link::queued)
-            .with("problem", Schema.TEXT, Link::problem);
+    private static final OutputFields<Link> LINK = OutputFields.<Link>of()
+            .with("node", OutputSchema.TEXT, Link::node)
+            .with("local", OutputSchema.TEXT, Link::local)
+            .with("remote", OutputSchema.TEXT, Link::remote)
+            .with("direction", OutputSchema.TEXT, Link::direction)
+            .with("state", OutputSchema.TEXT, Link::state)
+            .with("address", OutputSchema.TEXT, Link::address)
+            .with("authentication", OutputSchema.TEXT, Link::authentication)
+            .with("streamManagement", OutputSchema.TEXT, Link::management)
+            .with("since", OutputSchema.TEXT, Link::since)
+            .with("sent", OutputSchema.NUMBER, Link::sent)
+            .with("received", OutputSchema.NUMBER, Link::received)
+            .with("queued", OutputSchema.NUMBER, Link::queued)
+            .with("problem", OutputSchema.TEXT, Link::problem);
 
-    private static final Fields<Refusal> REFUSAL = Fields.<Refusal>of()
-            .with("node", Schema.TEXT, Refusal::node)
-            .with("remote", Schema.TEXT, Refusal::remote)
-            .with("reason", Schema.TEXT, Refusal::reason);
+    private static final OutputFields<Refusal> REFUSAL = OutputFields.<Refusal>of()
+            .with("node", OutputSchema.TEXT, Refusal::node)
+            .with("remote", OutputSchema.TEXT, Refusal::remote)
+            .with("reason", OutputSchema.TEXT, Refusal::reason);
 
-    private static final Fields<Report> LINKS = Fields.<Report>of()
-            .with("links", Schema.list(LINK), Report::links)
-            .with("refusals", Schema.list(REFUSAL), Report::refusals)
-            .with("silentNodes", Schema.list(Schema.TEXT), Report::silent)
+    private static final OutputFields<Report> LINKS = OutputFields.<Report>of()
+            .with("links", OutputSchema.list(LINK), Report::links)
+            .with("refusals", OutputSchema.list(REFUSAL), Report::refusals)
+            .with("silentNodes", OutputSchema.list(OutputSchema.TEXT), Report::silent)
             .withText(LinkCommands::text);
 
     /**
@@ -66,23 +66,23 @@ final class LinkCommands {
      */
     private record Probe(
             DomainPair pair,
-            List<ConnectionStep> steps,
-            @Nullable ConnectionStep failure) {}
+            List<ConnectionStepResult> steps,
+            @Nullable ConnectionStepResult failure) {}
 
-    private static final Fields<Probe> PROBE = Fields.<Probe>of()
-            .with("success", Schema.FLAG, probe -> probe.failure() == null)
-            .with("local", Schema.TEXT, probe -> probe.pair().local())
-            .with("remote", Schema.TEXT, probe -> probe.pair().remote())
+    private static final OutputFields<Probe> PROBE = OutputFields.<Probe>of()
+            .with("success", OutputSchema.FLAG, probe -> probe.failure() == null)
+            .with("local", OutputSchema.TEXT, probe -> probe.pair().local())
+            .with("remote", OutputSchema.TEXT, probe -> probe.pair().remote())
             .with(
                     "steps",
-                    Schema.list(Fields.<ConnectionStep>of()
-                            .with("step", Schema.TEXT, step -> step.kind().label())
-                            .with("success", Schema.FLAG, ConnectionStep::success)
-                            .with("description", Schema.TEXT, ConnectionStep::description)),
+                    OutputSchema.list(OutputFields.<ConnectionStepResult>of()
+                            .with("step", OutputSchema.TEXT, step -> step.kind().label())
+                            .with("success", OutputSchema.FLAG, ConnectionStepResult::success)
+                            .with("description", OutputSchema.TEXT, ConnectionStepResult::description)),
                     Probe::steps)
             .with(
                     "remedy",
-                    Schema.TEXT,
+                    OutputSchema.TEXT,
                     probe -> probe.failure() == null
                             ? null
                             : remedy(probe.failure().kind(), probe.pair()))
@@ -91,13 +91,13 @@ final class LinkCommands {
 
     private final FederationStore store;
     private final SharedSettings settings;
-    private final FederationSurvey survey;
+    private final FederationStatusCollector survey;
     private final Supplier<@Nullable FederationControl> local;
 
     LinkCommands(
             FederationStore store,
             SharedSettings settings,
-            FederationSurvey survey,
+            FederationStatusCollector survey,
             Supplier<@Nullable FederationControl> local) {
         this.store = store;
         this.settings = settings;
@@ -184,14 +184,14 @@ final class LinkCommands {
                             : "federation is off; run \"xmpp federation mode allow-list\" first");
         }
         DomainPair pair = new DomainPair(from, remote);
-        List<ConnectionStep> steps = new CopyOnWriteArrayList<>();
-        Optional<ConnectionStep> failure = Await.local(
+        List<ConnectionStepResult> steps = new CopyOnWriteArrayList<>();
+        Optional<ConnectionStepResult> failure = Await.local(
                 federation
                         .probe(pair, steps::add)
                         .toCompletableFuture()
                         .completeOnTimeout(
-                                Optional.of(ConnectionStep.failed(
-                                        ConnectionStep.Kind.TCP,
+                                Optional.of(ConnectionStepResult.failed(
+                                        ConnectionStepResult.Kind.TCP,
                                         "no server of " + remote + " has completed the negotiation in time")),
                                 PROBE_TIMEOUT.toSeconds(),
                                 TimeUnit.SECONDS),
@@ -201,7 +201,7 @@ final class LinkCommands {
     }
 
     /** Returns what an operator can do about a step that has failed. */
-    static String remedy(ConnectionStep.Kind step, DomainPair pair) {
+    static String remedy(ConnectionStepResult.Kind step, DomainPair pair) {
         return switch (step) {
             case DNS -> "check this node's resolvers with \"dns\"";
             case ADDRESS ->
@@ -222,7 +222,7 @@ final class LinkCommands {
 
     private static String text(Probe probe) {
         StringBuilder text = new StringBuilder();
-        for (ConnectionStep step : probe.steps()) {
+        for (ConnectionStepResult step : probe.steps()) {
             text.append(String.format(
                     Locale.ROOT,
                     "%-14s %-6s %s\n",
@@ -230,7 +230,7 @@ final class LinkCommands {
                     step.success() ? "ok" : "failed",
                     TerminalEscaper.of(step.description())));
         }
-        ConnectionStep failure = probe.failure();
+        ConnectionStepResult failure = probe.failure();
         return text
                 + (failure == null
                         ? "SUCCESS: " + probe.pair().local() + " can send to "

@@ -17,10 +17,10 @@ import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.turn.TurnControl;
@@ -28,7 +28,7 @@ import org.trestle.node.xmpp.DomainCommands;
 import org.trestle.xmpp.feature.jitsi.JitsiInstallation;
 import org.trestle.xmpp.feature.jitsi.JitsiInstallations;
 import org.trestle.xmpp.feature.jitsi.token.TokenSettings;
-import org.trestle.xmpp.feature.muc.store.RoomServices;
+import org.trestle.xmpp.feature.muc.store.MucServiceDomains;
 import org.trestle.xmpp.policy.Setting;
 
 /**
@@ -56,16 +56,19 @@ public final class JitsiCommands implements Capability {
             List<ServiceAccount> serviceAccounts,
             @Nullable String guests) {}
 
-    private static final Fields<ServiceAccount> SERVICE_ACCOUNT = Fields.<ServiceAccount>of()
-            .with("jid", Schema.TEXT, ServiceAccount::jid)
-            .optional("password", Schema.TEXT, ServiceAccount::password);
+    private static final OutputFields<ServiceAccount> SERVICE_ACCOUNT = OutputFields.<ServiceAccount>of()
+            .with("jid", OutputSchema.TEXT, ServiceAccount::jid)
+            .optional("password", OutputSchema.TEXT, ServiceAccount::password);
 
-    private static final Fields<EnableResult> ENABLED = Fields.<EnableResult>of()
-            .with("domain", Schema.TEXT, enabled -> enabled.installation().domain())
-            .with("rooms", Schema.TEXT, enabled -> enabled.installation().rooms())
-            .with("bridges", Schema.TEXT, enabled -> enabled.installation().brewery())
-            .optional("guests", Schema.TEXT, EnableResult::guests)
-            .with("accounts", Schema.list(SERVICE_ACCOUNT), EnableResult::serviceAccounts)
+    private static final OutputFields<EnableResult> ENABLED = OutputFields.<EnableResult>of()
+            .with("domain", OutputSchema.TEXT, enabled -> enabled.installation().domain())
+            .with("rooms", OutputSchema.TEXT, enabled -> enabled.installation().rooms())
+            .with(
+                    "bridges",
+                    OutputSchema.TEXT,
+                    enabled -> enabled.installation().brewery())
+            .optional("guests", OutputSchema.TEXT, EnableResult::guests)
+            .with("accounts", OutputSchema.list(SERVICE_ACCOUNT), EnableResult::serviceAccounts)
             .withText(JitsiCommands::format);
 
     private final Cluster cluster;
@@ -158,12 +161,12 @@ public final class JitsiCommands implements Capability {
             DomainCommands.checkNotCallBridgeAddress(callBridges, settings, installation.guests());
             logins.add(installation.guests());
             Setting.anonymous(installation.guests()).put(change, true);
-            RoomServices.put(change, "conference." + installation.guests(), false);
+            MucServiceDomains.put(change, "conference." + installation.guests(), false);
         }
         settings.serve(change, logins);
         Setting.anonymous(domain).put(change, passwords ? null : true);
         roomsOf(installation)
-                .forEach(each -> RoomServices.put(
+                .forEach(each -> MucServiceDomains.put(
                         change, each, each.equals(installation.rooms()) || each.equals(installation.breweries())));
         Await.appliedEverywhere(
                 cluster,
@@ -233,10 +236,10 @@ public final class JitsiCommands implements Capability {
         Setting.anonymous(domain).put(change, null);
         if (settings.anonymous(installation.guests())) {
             Setting.anonymous(installation.guests()).put(change, null);
-            RoomServices.put(change, "conference." + installation.guests(), null);
+            MucServiceDomains.put(change, "conference." + installation.guests(), null);
         }
         TokenSettings.put(change, domain, null);
-        roomsOf(installation).forEach(each -> RoomServices.put(change, each, null));
+        roomsOf(installation).forEach(each -> MucServiceDomains.put(change, each, null));
         Await.appliedEverywhere(cluster, cluster.tables().commit(change.build()));
         return Confirmation.of(
                 "Jitsi Meet is no longer set up for " + domain + ", and anonymous login is disabled there",

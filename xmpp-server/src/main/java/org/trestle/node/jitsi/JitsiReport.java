@@ -8,8 +8,8 @@ import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.node.console.Fields;
-import org.trestle.node.console.Schema;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.xmpp.feature.jitsi.JitsiInstallation;
 import org.trestle.xmpp.feature.jitsi.token.TokenSettings;
@@ -75,22 +75,22 @@ record JitsiReport(
         }
     }
 
-    private static final Fields<Bridge> BRIDGE = Fields.<Bridge>of()
-            .with("name", Schema.TEXT, Bridge::name)
-            .with("node", Schema.TEXT, Bridge::node)
-            .with("state", Schema.TEXT, Bridge::state)
-            .optional("stress", Schema.TEXT, Bridge::stress);
+    private static final OutputFields<Bridge> BRIDGE = OutputFields.<Bridge>of()
+            .with("name", OutputSchema.TEXT, Bridge::name)
+            .with("node", OutputSchema.TEXT, Bridge::node)
+            .with("state", OutputSchema.TEXT, Bridge::state)
+            .optional("stress", OutputSchema.TEXT, Bridge::stress);
 
-    private static final Fields<JitsiReport> INSTALLATION = Fields.<JitsiReport>of()
-            .with("domain", Schema.TEXT, report -> report.installation.domain())
-            .with("rooms", Schema.TEXT, report -> report.installation.rooms())
-            .optional("tokens", Schema.TEXT, report -> report.tokens == null ? null : report.tokens.issuer())
-            .with("focus", Schema.list(Schema.TEXT), JitsiReport::focus)
-            .with("bridges", Schema.list(BRIDGE), JitsiReport::bridges)
-            .with("missing", Schema.list(Schema.TEXT), JitsiReport::missing);
+    private static final OutputFields<JitsiReport> INSTALLATION = OutputFields.<JitsiReport>of()
+            .with("domain", OutputSchema.TEXT, report -> report.installation.domain())
+            .with("rooms", OutputSchema.TEXT, report -> report.installation.rooms())
+            .optional("tokens", OutputSchema.TEXT, report -> report.tokens == null ? null : report.tokens.issuer())
+            .with("focus", OutputSchema.list(OutputSchema.TEXT), JitsiReport::focus)
+            .with("bridges", OutputSchema.list(BRIDGE), JitsiReport::bridges)
+            .with("missing", OutputSchema.list(OutputSchema.TEXT), JitsiReport::missing);
 
-    static final Fields<List<JitsiReport>> ALL = Fields.<List<JitsiReport>>of()
-            .with("installations", Schema.list(INSTALLATION), all -> all)
+    static final OutputFields<List<JitsiReport>> ALL = OutputFields.<List<JitsiReport>>of()
+            .with("installations", OutputSchema.list(INSTALLATION), all -> all)
             .withText(all -> all.isEmpty()
                     ? "Jitsi Meet is not set up; run \"xmpp jitsi enable <domain>\"\n"
                     : all.stream().map(JitsiReport::format).collect(Collectors.joining("\n")));

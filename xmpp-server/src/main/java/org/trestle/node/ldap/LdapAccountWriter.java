@@ -6,7 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.auth.accounts.AccountTransfer;
+import org.trestle.auth.accounts.AccountImportExport;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.accounts.ExternalAccountStore;
 import org.trestle.auth.ldap.LdapUser;
@@ -67,15 +67,15 @@ final class LdapAccountWriter {
 
     /** Creates an account for each of these LDAP users, and links it to the user's directory entry. */
     void create(List<LdapUser> users) throws ConsoleException {
-        AccountTransfer transfer = accounts.transfer(cluster::level);
-        for (int start = 0; start < users.size(); start += AccountTransfer.MAX_BATCH_ACCOUNTS) {
+        AccountImportExport transfer = accounts.transfer(cluster::level);
+        for (int start = 0; start < users.size(); start += AccountImportExport.MAX_BATCH_ACCOUNTS) {
             List<LdapUser> batch =
-                    users.subList(start, Math.min(users.size(), start + AccountTransfer.MAX_BATCH_ACCOUNTS));
-            List<AccountTransfer.Entry> entries = batch.stream()
-                    .map(user -> new AccountTransfer.Entry(jid(user), null, List.of()))
+                    users.subList(start, Math.min(users.size(), start + AccountImportExport.MAX_BATCH_ACCOUNTS));
+            List<AccountImportExport.Entry> entries = batch.stream()
+                    .map(user -> new AccountImportExport.Entry(jid(user), null, List.of()))
                     .toList();
-            for (AccountTransfer.Result result : await(transfer.create(entries))) {
-                if (result.outcome() == AccountTransfer.Outcome.REFUSED) {
+            for (AccountImportExport.Result result : await(transfer.create(entries))) {
+                if (result.outcome() == AccountImportExport.Outcome.REFUSED) {
                     throw new ConsoleException("cannot create the account " + result.jid() + ": " + result.reason());
                 }
             }

@@ -16,22 +16,22 @@ import java.util.stream.Stream;
 import org.bouncycastle.cert.X509CertificateHolder;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.ldap.LdapFailure;
+import org.trestle.auth.ldap.LdapLoginStep;
 import org.trestle.auth.ldap.LdapOption;
 import org.trestle.auth.ldap.LdapSettings;
 import org.trestle.auth.ldap.LdapSettingsStore;
-import org.trestle.auth.ldap.LdapStep;
-import org.trestle.auth.prep.Prepared;
+import org.trestle.auth.prep.CredentialNormalizer;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.DiagnosedFunction;
 import org.trestle.node.console.Finding;
+import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.ServerFunction;
 import org.trestle.node.pki.PkiException;
 import org.trestle.node.pki.PkiFile;
 import org.trestle.node.shell.ConsoleException;
@@ -101,7 +101,7 @@ public final class LdapCommands implements Capability {
                         "xmpp ldap status",
                         "",
                         "shows the settings of the directories, and checks them from this node",
-                        Fields.blocks("directories", LdapStatus.FIELDS, "no domain has an LDAP directory"),
+                        OutputFields.blocks("directories", LdapStatus.FIELDS, "no domain has an LDAP directory"),
                         LdapCommands::status),
                 CommandDefinition.change(
                         "xmpp ldap test",
@@ -122,8 +122,8 @@ public final class LdapCommands implements Capability {
     }
 
     @Override
-    public Set<ServerFunction> diagnosedFunctions() {
-        return Set.of(ServerFunction.LOGINS);
+    public Set<DiagnosedFunction> diagnosedFunctions() {
+        return Set.of(DiagnosedFunction.LOGINS);
     }
 
     private List<LdapStatus> status(Request request) throws ConsoleException {
@@ -141,7 +141,7 @@ public final class LdapCommands implements Capability {
 
     private Confirmation set(Request request) throws ConsoleException, IOException {
         LdapAccountWriter.await(cluster.tables().barrier());
-        String domain = prepared(request.argument(0), Prepared::domain);
+        String domain = prepared(request.argument(0), CredentialNormalizer::domain);
         if (!domains.get().contains(domain)) {
             throw new ConsoleException(
                     ErrorCategory.MISSING,
@@ -173,7 +173,9 @@ public final class LdapCommands implements Capability {
             }
         } catch (LdapFailure failure) {
             throw new ConsoleException(failure.description() + "; nothing was changed"
-                    + (failure.step() == LdapStep.SETTINGS ? "" : " (--force stores the settings without a check)"));
+                    + (failure.step() == LdapLoginStep.SETTINGS
+                            ? ""
+                            : " (--force stores the settings without a check)"));
         }
         Await.appliedEverywhere(cluster, store.put(settings));
         return Confirmation.of(domain + " takes its accounts from the LDAP directory; " + result);
@@ -239,18 +241,19 @@ public final class LdapCommands implements Capability {
     }
 
     private Confirmation remove(Request request) throws ConsoleException {
-        String domain = configured(prepared(request.argument(0), Prepared::domain));
+        String domain = configured(prepared(request.argument(0), CredentialNormalizer::domain));
         Await.appliedEverywhere(cluster, store.remove(domain));
         return Confirmation.of(domain
                 + " has no LDAP directory; its users keep their data, and can log in after \"xmpp user passwd\"");
     }
 
     private LdapLoginReport test(Request request) throws ConsoleException, IOException {
-        String jid = prepared(request.argument(0), Prepared::bareJid);
+        String jid = prepared(request.argument(0), CredentialNormalizer::bareJid);
         String domain = configured(jid.substring(jid.indexOf('@') + 1));
-        String password = prepared(request.secret("--password-file", "password", false), Prepared::password);
+        String password =
+                prepared(request.secret("--password-file", "password", false), CredentialNormalizer::password);
         List<LdapLoginReport.StepResult> steps = new ArrayList<>();
-        LdapStep.Trace trace =
+        LdapLoginStep.Trace trace =
                 (step, passed, details) -> steps.add(new LdapLoginReport.StepResult(step, passed, details));
         try {
             return new LdapLoginReport(
@@ -264,13 +267,13 @@ public final class LdapCommands implements Capability {
                 trace.record(failure.step(), false, failure.description());
             }
         } catch (ConsoleException failure) {
-            trace.record(LdapStep.ACCOUNT, false, String.valueOf(failure.getMessage()));
+            trace.record(LdapLoginStep.ACCOUNT, false, String.valueOf(failure.getMessage()));
         }
         return new LdapLoginReport(steps, false);
     }
 
     private Confirmation sync(Request request) throws ConsoleException {
-        String domain = configured(prepared(request.argument(0), Prepared::domain));
+        String domain = configured(prepared(request.argument(0), CredentialNormalizer::domain));
         Set<SyncPlan.Approval> approvals = APPROVALS.keySet().stream()
                 .filter(request::has)
                 .map(APPROVALS::get)

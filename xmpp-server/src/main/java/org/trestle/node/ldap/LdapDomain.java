@@ -13,10 +13,10 @@ import org.trestle.auth.accounts.ExternalAccountStore;
 import org.trestle.auth.attempts.LoginRefusal;
 import org.trestle.auth.ldap.LdapClient;
 import org.trestle.auth.ldap.LdapFailure;
+import org.trestle.auth.ldap.LdapLoginStep;
 import org.trestle.auth.ldap.LdapOption;
 import org.trestle.auth.ldap.LdapSession;
 import org.trestle.auth.ldap.LdapSettings;
-import org.trestle.auth.ldap.LdapStep;
 import org.trestle.auth.ldap.LdapUser;
 import org.trestle.auth.scram.PasswordVerdict;
 import org.trestle.cluster.api.Cluster;
@@ -73,7 +73,8 @@ final class LdapDomain {
      * Checks a password against the directory, and then creates or updates the user's account. A new user can thus log
      * in without waiting for the next synchronization.
      */
-    PasswordVerdict logIn(String name, String password, LdapStep.Trace trace) throws LdapFailure, ConsoleException {
+    PasswordVerdict logIn(String name, String password, LdapLoginStep.Trace trace)
+            throws LdapFailure, ConsoleException {
         LdapSession.Login login = client.call(trace, session -> session.logIn(name, password, trace));
         if (login.refusal() != null) {
             return PasswordVerdict.refused(login.refusal());
@@ -85,7 +86,7 @@ final class LdapDomain {
                 writer.create(List.of(user));
             } else if (account.isLocal()) {
                 trace.record(
-                        LdapStep.ACCOUNT,
+                        LdapLoginStep.ACCOUNT,
                         false,
                         "a local account has this name and logs in with its own password; \"xmpp ldap sync " + domain
                                 + " --adopt\" links such accounts to the directory");
@@ -93,7 +94,7 @@ final class LdapDomain {
             } else if (account.link() != null && !account.link().entryId().equals(user.entryId())) {
                 if (!replace(user)) {
                     trace.record(
-                            LdapStep.ACCOUNT,
+                            LdapLoginStep.ACCOUNT,
                             false,
                             "the account belongs to an earlier entry with this name; \"xmpp ldap status\" shows what to do");
                     return PasswordVerdict.refused(LoginRefusal.DISABLED);
@@ -102,13 +103,13 @@ final class LdapDomain {
                 writer.update(List.of(new SyncPlan.Update(account, user.link(), false)));
             } else if (account.status().isBlocked(timers.now())) {
                 trace.record(
-                        LdapStep.ACCOUNT,
+                        LdapLoginStep.ACCOUNT,
                         false,
                         "the account is disabled on this server; \"xmpp user enable " + account.jid()
                                 + "\" enables it");
                 return PasswordVerdict.refused(LoginRefusal.DISABLED);
             } else {
-                trace.record(LdapStep.ACCOUNT, true, account.jid() + " is linked to the entry");
+                trace.record(LdapLoginStep.ACCOUNT, true, account.jid() + " is linked to the entry");
                 return PasswordVerdict.accepted(user.link().passwordVersion());
             }
         }
@@ -140,7 +141,7 @@ final class LdapDomain {
         return new SyncPlan(
                 domain,
                 linked,
-                client.call(LdapStep.Trace.NONE, session -> session.list(linked.keySet())),
+                client.call(LdapLoginStep.Trace.NONE, session -> session.list(linked.keySet())),
                 links,
                 approvals);
     }
@@ -190,7 +191,7 @@ final class LdapDomain {
         if (plan.isReliable()) {
             boolean wanted = client.settings().get(LdapOption.ROSTER_GROUPS) != null;
             Map<String, Set<String>> groups =
-                    wanted ? client.call(LdapStep.Trace.NONE, session -> session.rosterGroups(users)) : Map.of();
+                    wanted ? client.call(LdapLoginStep.Trace.NONE, session -> session.rosterGroups(users)) : Map.of();
             if (wanted && groups.values().stream().allMatch(Set::isEmpty)) {
                 problems.add(
                         "--roster-groups matches no group with members, so the shared rosters are left as they are; correct the filter, or set it to none to remove them");
@@ -201,7 +202,8 @@ final class LdapDomain {
             }
         }
         if (client.settings().copiesVCards()) {
-            remaining += client.call(LdapStep.Trace.NONE, session -> profiles.run(session, users, timeIsUp, problems));
+            remaining +=
+                    client.call(LdapLoginStep.Trace.NONE, session -> profiles.run(session, users, timeIsUp, problems));
         }
         return remaining;
     }

@@ -3,32 +3,32 @@ package org.trestle.node.ldap;
 import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.ldap.LdapStep;
-import org.trestle.node.console.Fields;
-import org.trestle.node.console.Schema;
+import org.trestle.auth.ldap.LdapLoginStep;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.turn.journal.TerminalEscaper;
 
 /** The steps of a test login, and whether it has succeeded. */
 record LdapLoginReport(List<StepResult> steps, boolean succeeded) {
-    record StepResult(LdapStep step, boolean passed, String details) {}
+    record StepResult(LdapLoginStep step, boolean passed, String details) {}
 
-    private static final Fields<StepResult> STEP = Fields.<StepResult>of()
-            .with("step", Schema.TEXT, result -> result.step().label())
-            .with("passed", Schema.FLAG, StepResult::passed)
-            .with("details", Schema.TEXT, StepResult::details);
+    private static final OutputFields<StepResult> STEP = OutputFields.<StepResult>of()
+            .with("step", OutputSchema.TEXT, result -> result.step().label())
+            .with("passed", OutputSchema.FLAG, StepResult::passed)
+            .with("details", OutputSchema.TEXT, StepResult::details);
 
-    static final Fields<LdapLoginReport> FIELDS = Fields.<LdapLoginReport>of()
-            .with("success", Schema.FLAG, LdapLoginReport::succeeded)
-            .optional("failedStep", Schema.TEXT, LdapLoginReport::failedStep)
-            .with("steps", Schema.list(STEP), LdapLoginReport::steps)
+    static final OutputFields<LdapLoginReport> FIELDS = OutputFields.<LdapLoginReport>of()
+            .with("success", OutputSchema.FLAG, LdapLoginReport::succeeded)
+            .optional("failedStep", OutputSchema.TEXT, LdapLoginReport::failedStep)
+            .with("steps", OutputSchema.list(STEP), LdapLoginReport::steps)
             .withText(LdapLoginReport::text)
             .exit(report -> report.succeeded() ? 0 : 1);
 
     /** Returns the first failed step on the last server that was reached, or null if the login has succeeded. */
     private @Nullable String failedStep() {
-        LdapStep failed = null;
+        LdapLoginStep failed = null;
         for (StepResult result : steps) {
-            if (result.passed() && result.step() == LdapStep.CONNECT) {
+            if (result.passed() && result.step() == LdapLoginStep.CONNECT) {
                 failed = null;
             } else if (!result.passed() && failed == null) {
                 failed = result.step();

@@ -25,12 +25,12 @@ import org.slf4j.LoggerFactory;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.accounts.ExternalAccountStore;
-import org.trestle.auth.accounts.ExternalPasswords;
+import org.trestle.auth.accounts.ExternalPasswordVerifier;
 import org.trestle.auth.attempts.LoginRefusal;
 import org.trestle.auth.ldap.LdapFailure;
+import org.trestle.auth.ldap.LdapLoginStep;
 import org.trestle.auth.ldap.LdapSettings;
 import org.trestle.auth.ldap.LdapSettingsStore;
-import org.trestle.auth.ldap.LdapStep;
 import org.trestle.auth.scram.PasswordVerdict;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeRole;
@@ -44,7 +44,7 @@ import org.trestle.node.shell.ConsoleException;
  * also synchronizes the accounts. Each domain has its own threads, so that one failed directory does not delay the others.
  * Thread-safe.
  */
-public final class LdapService implements ExternalPasswords, AlarmTracker.Source, AutoCloseable {
+public final class LdapService implements ExternalPasswordVerifier, AlarmTracker.Source, AutoCloseable {
     /**
      * The pause between two synchronizations with the directory. The pause and the synchronization together must take
      * less than a minute, which is the deadline for ending a disabled user's sessions.
@@ -219,7 +219,7 @@ public final class LdapService implements ExternalPasswords, AlarmTracker.Source
                             return PasswordVerdict.refused(LoginRefusal.DIRECTORY_UNAVAILABLE);
                         }
                         try {
-                            return current().logIn(name, password, LdapStep.Trace.NONE);
+                            return current().logIn(name, password, LdapLoginStep.Trace.NONE);
                         } catch (LdapFailure failure) {
                             recordOutage(failure);
                             return PasswordVerdict.refused(LoginRefusal.DIRECTORY_UNAVAILABLE);
@@ -242,7 +242,7 @@ public final class LdapService implements ExternalPasswords, AlarmTracker.Source
                     synchronize(Set.of());
                 } else {
                     problems = List.of();
-                    current().client().call(LdapStep.Trace.NONE, session -> true);
+                    current().client().call(LdapLoginStep.Trace.NONE, session -> true);
                     recordRecovery();
                 }
             } catch (LdapFailure failure) {

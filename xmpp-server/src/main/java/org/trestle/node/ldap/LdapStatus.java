@@ -7,10 +7,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.ldap.LdapFailure;
 import org.trestle.auth.ldap.LdapSettings;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.DiagnosedFunction;
 import org.trestle.node.console.Finding;
-import org.trestle.node.console.Schema;
-import org.trestle.node.console.ServerFunction;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.shell.ConsoleException;
 
 /**
@@ -20,17 +20,21 @@ import org.trestle.node.shell.ConsoleException;
  * @param shadowed the names of directory users who have a local account instead
  */
 record LdapStatus(LdapSettings settings, @Nullable Integer users, List<String> shadowed, List<String> problems) {
-    static final Fields<LdapStatus> FIELDS = Fields.<LdapStatus>of()
-            .with("Domain", "domain", Schema.TEXT, status -> status.settings().domain())
-            .with("Settings", "settings", Schema.column(Schema.TEXT), LdapStatus::visibleSettings)
-            .with("Available", "available", Schema.FLAG, status -> status.users() != null)
-            .optional("Users", "users", Schema.NUMBER, LdapStatus::users)
+    static final OutputFields<LdapStatus> FIELDS = OutputFields.<LdapStatus>of()
+            .with(
+                    "Domain",
+                    "domain",
+                    OutputSchema.TEXT,
+                    status -> status.settings().domain())
+            .with("Settings", "settings", OutputSchema.column(OutputSchema.TEXT), LdapStatus::visibleSettings)
+            .with("Available", "available", OutputSchema.FLAG, status -> status.users() != null)
+            .optional("Users", "users", OutputSchema.NUMBER, LdapStatus::users)
             .optional(
                     "Local accounts instead",
                     "localAccounts",
-                    Schema.TEXT,
+                    OutputSchema.TEXT,
                     status -> status.shadowed().isEmpty() ? null : SyncPlan.abbreviate(status.shadowed()))
-            .with("Problems", "problems", Schema.column(Schema.TEXT), LdapStatus::problems);
+            .with("Problems", "problems", OutputSchema.column(OutputSchema.TEXT), LdapStatus::problems);
 
     /** Reads the directory and tries each of its servers. Changes nothing. */
     static LdapStatus check(LdapService service, LdapSettings settings) throws ConsoleException {
@@ -59,7 +63,7 @@ record LdapStatus(LdapSettings settings, @Nullable Integer users, List<String> s
         if (users == null) {
             return List.of(new Finding(
                     Finding.Layer.LOGIN,
-                    Set.of(ServerFunction.LOGINS),
+                    Set.of(DiagnosedFunction.LOGINS),
                     subject + " cannot be used: " + String.join("; ", problems),
                     "start the directory, or correct its settings with \"xmpp ldap set " + settings.domain() + "\""));
         }

@@ -7,8 +7,8 @@ import java.util.Objects;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.ExternalAccountStore;
-import org.trestle.auth.ldap.LdapListing;
 import org.trestle.auth.ldap.LdapUser;
+import org.trestle.auth.ldap.LdapUserListing;
 
 /**
  * The changes that make a domain's accounts match a listing of its LDAP directory. Mass changes that may result from a
@@ -94,7 +94,7 @@ final class SyncPlan {
     SyncPlan(
             String domain,
             Map<String, ExternalAccountStore.AccountState> linked,
-            LdapListing listing,
+            LdapUserListing listing,
             ExternalAccountStore accounts,
             Set<Approval> approvals) {
         this.domain = domain;
@@ -190,7 +190,7 @@ final class SyncPlan {
         }
     }
 
-    private void decideMissing(Map<String, ExternalAccountStore.AccountState> linked, LdapListing listing) {
+    private void decideMissing(Map<String, ExternalAccountStore.AccountState> linked, LdapUserListing listing) {
         long before = linked.values().stream()
                 .filter(account -> !account.status().suspended())
                 .count();

@@ -12,7 +12,7 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import org.jspecify.annotations.Nullable;
 import org.trestle.node.console.Await;
-import org.trestle.node.migration.source.ImportedNode;
+import org.trestle.node.migration.source.ImportedPepNode;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.xml.Element;
@@ -43,19 +43,19 @@ final class AccountRecordBuffer implements AutoCloseable {
                 services.content(MigrationDependencies.pool(2)));
     }
 
-    void add(BareJid account, DataKind kind, Element content, @Nullable ImportedNode node, String id, Instant time)
+    void add(BareJid account, DataKind kind, Element content, @Nullable ImportedPepNode node, String id, Instant time)
             throws ConsoleException {
-        String identity =
-                String.join("\0", kind.name(), StanzaElements.checkedXml(content), identity(node), id, time.toString());
+        String identity = String.join(
+                "\0", kind.name(), MessageElementConverter.checkedXml(content), identity(node), id, time.toString());
         buffered.computeIfAbsent(account, first -> new ArrayList<>())
-                .add(new AccountRecord(kind, ImportLedger.digest(identity), content, node, id, time));
+                .add(new AccountRecord(kind, ImportedRecordTracker.digest(identity), content, node, id, time));
         chars += identity.length();
         if (chars > MAX_CHARS) {
             flush();
         }
     }
 
-    private static String identity(@Nullable ImportedNode node) {
+    private static String identity(@Nullable ImportedPepNode node) {
         return node == null ? "" : node.name() + new TreeMap<>(node.affiliations()) + new TreeSet<>(node.subscribers());
     }
 

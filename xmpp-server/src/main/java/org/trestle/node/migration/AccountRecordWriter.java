@@ -13,19 +13,19 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import java.util.stream.Collectors;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.node.console.Await;
-import org.trestle.node.migration.source.ImportedNode;
+import org.trestle.node.migration.source.ImportedPepNode;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.store.Store;
 import org.trestle.store.StoreException;
-import org.trestle.xmpp.feature.blocking.BlockListTransfer;
-import org.trestle.xmpp.feature.mam.ArchivePreferenceTransfer;
-import org.trestle.xmpp.feature.offline.OfflineTransfer;
-import org.trestle.xmpp.feature.pubsub.AccountContent;
+import org.trestle.xmpp.feature.blocking.BlockListImportExport;
+import org.trestle.xmpp.feature.mam.ArchivePrefsImportExport;
+import org.trestle.xmpp.feature.offline.OfflineMessageImportExport;
+import org.trestle.xmpp.feature.pubsub.AccountPepDataAccess;
 import org.trestle.xmpp.feature.pubsub.model.PubSubAffiliation;
 import org.trestle.xmpp.feature.pubsub.model.PublishedItem;
-import org.trestle.xmpp.feature.roster.RosterTransfer;
+import org.trestle.xmpp.feature.roster.RosterImportExport;
 import org.trestle.xmpp.form.DataForm;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
@@ -41,16 +41,16 @@ final class AccountRecordWriter {
      */
     record Targets(
             Store store,
-            RosterTransfer rosters,
-            BlockListTransfer blockLists,
-            OfflineTransfer offline,
-            ArchivePreferenceTransfer preferences,
-            AccountContent content) {}
+            RosterImportExport rosters,
+            BlockListImportExport blockLists,
+            OfflineMessageImportExport offline,
+            ArchivePrefsImportExport preferences,
+            AccountPepDataAccess content) {}
 
     private final Targets targets;
     private final MigrationReport report;
     private final BareJid account;
-    private final ImportLedger ledger;
+    private final ImportedRecordTracker ledger;
     private final Map<DataKind, List<AccountRecord>> records = new EnumMap<>(DataKind.class);
 
     AccountRecordWriter(Targets targets, MigrationReport report, BareJid account, List<AccountRecord> all)
@@ -58,7 +58,7 @@ final class AccountRecordWriter {
         this.targets = targets;
         this.report = report;
         this.account = account;
-        this.ledger = new ImportLedger(targets.store(), account);
+        this.ledger = new ImportedRecordTracker(targets.store(), account);
         for (AccountRecord record : all) {
             if (ledger.contains(record)) {
                 report.alreadyPresent();
@@ -100,7 +100,7 @@ final class AccountRecordWriter {
                 DataKind.OFFLINE_MESSAGES,
                 "an offline message",
                 record -> targets.offline()
-                        .add(account, StanzaElements.message(record.content(), account), record.time()));
+                        .add(account, MessageElementConverter.message(record.content(), account), record.time()));
         ledger.save();
     }
 
@@ -163,7 +163,7 @@ final class AccountRecordWriter {
     }
 
     private CompletionStage<Void> putNode(AccountRecord record, List<PublishedItem> items) {
-        ImportedNode node = Objects.requireNonNull(record.node());
+        ImportedPepNode node = Objects.requireNonNull(record.node());
         Map<Jid, PubSubAffiliation> affiliations = new LinkedHashMap<>();
         node.affiliations()
                 .forEach((jid, name) -> affiliations.put(
@@ -191,7 +191,7 @@ final class AccountRecordWriter {
      */
     private boolean succeeds(String what, CompletionStage<?> stage) throws ConsoleException {
         String refusal = Await.done(
-                stage.handle((done, failed) -> failed == null ? "" : refusal(Failures.cause(failed))),
+                stage.handle((done, failed) -> failed == null ? "" : refusal(FailureCauses.cause(failed))),
                 Await.CHANGE_TIMEOUT);
         if (!refusal.isEmpty()) {
             report.skipped(what + " of " + account, refusal);

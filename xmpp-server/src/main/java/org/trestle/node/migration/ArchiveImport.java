@@ -56,7 +56,7 @@ final class ArchiveImport {
         content.removeIf(part -> part instanceof Element child
                 && account.toString().equals(child.attribute("by"))
                 && (child.name().equals("stanza-id") || child.name().equals("archived")));
-        Message message = StanzaElements.message(
+        Message message = MessageElementConverter.message(
                 new Element(element.namespace(), element.name(), element.attributes(), content), account);
         Jid peer = Objects.requireNonNull(message.from()).bare().equals(account) ? message.to() : message.from();
         return new StoreOperation.Import(

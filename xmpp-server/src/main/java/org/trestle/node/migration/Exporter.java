@@ -21,9 +21,9 @@ import org.trestle.store.ArchivePage;
 import org.trestle.store.ArchiveQuery;
 import org.trestle.store.ArchiveRecord;
 import org.trestle.xmpp.archive.ArchivePayload;
-import org.trestle.xmpp.feature.pubsub.AccountContent;
+import org.trestle.xmpp.feature.pubsub.AccountPepDataAccess;
 import org.trestle.xmpp.feature.pubsub.model.PubSubNode;
-import org.trestle.xmpp.feature.roster.RosterTransfer;
+import org.trestle.xmpp.feature.roster.RosterImportExport;
 import org.trestle.xmpp.form.DataForm;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
@@ -39,8 +39,8 @@ final class Exporter {
     private final MigrationDependencies services;
     private final MigrationReport report;
     private final Writer out;
-    private final AccountContent content;
-    private final RosterTransfer rosters;
+    private final AccountPepDataAccess content;
+    private final RosterImportExport rosters;
 
     Exporter(MigrationDependencies services, MigrationReport report, Writer out) {
         this.services = services;
@@ -90,7 +90,7 @@ final class Exporter {
                 DataKind.OFFLINE_MESSAGES,
                 Element.of("offline-messages", Xep0227Source.NAMESPACE),
                 services.offlineMessages().messages(account).stream()
-                        .map(StanzaElements::element)
+                        .map(MessageElementConverter::element)
                         .toList());
         archive(account);
         out.write("</user>\n");
@@ -132,13 +132,13 @@ final class Exporter {
         }
     }
 
-    private void nodes(List<AccountContent.NodeContent> nodes) throws IOException {
+    private void nodes(List<AccountPepDataAccess.NodeContent> nodes) throws IOException {
         if (nodes.isEmpty()) {
             return;
         }
         Element.Builder owner = Element.of("pubsub", PUBSUB_OWNER);
         Element.Builder published = Element.of("pubsub", PUBSUB);
-        for (AccountContent.NodeContent each : nodes) {
+        for (AccountPepDataAccess.NodeContent each : nodes) {
             PubSubNode node = each.node();
             owner.child(Element.of("configure", PUBSUB_OWNER)
                     .attribute("node", node.name())
@@ -183,7 +183,7 @@ final class Exporter {
                                         "stamp",
                                         Instant.ofEpochMilli(record.time()).toString())
                                 .build())
-                        .child(StanzaElements.element(ArchivePayload.decode(record.payload())))
+                        .child(MessageElementConverter.element(ArchivePayload.decode(record.payload())))
                         .build();
                 write(Element.of("result", ImportElements.MAM)
                         .attribute("id", record.id())

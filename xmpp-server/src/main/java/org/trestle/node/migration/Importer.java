@@ -10,12 +10,12 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.accounts.AccountTransfer;
+import org.trestle.auth.accounts.AccountImportExport;
 import org.trestle.auth.scram.ScramKey;
 import org.trestle.node.console.Await;
 import org.trestle.node.migration.source.ImportSink;
 import org.trestle.node.migration.source.ImportSource;
-import org.trestle.node.migration.source.ImportedNode;
+import org.trestle.node.migration.source.ImportedPepNode;
 import org.trestle.node.migration.source.ImportedRoom;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.pubsub.model.PubSubLimits;
@@ -51,11 +51,11 @@ final class Importer implements ImportSink, AutoCloseable {
     private final MigrationReport report;
     private final boolean dryRun;
     private final Set<String> domains;
-    private final AccountTransfer credentials;
+    private final AccountImportExport credentials;
     private final RoomImport rooms;
     private final ArchiveImport archives;
     private final AccountRecordBuffer records;
-    private final List<AccountTransfer.Entry> newAccounts = new ArrayList<>();
+    private final List<AccountImportExport.Entry> newAccounts = new ArrayList<>();
 
     /** The accounts that a dry run would have created. */
     private final Set<String> previewed = new HashSet<>();
@@ -102,24 +102,25 @@ final class Importer implements ImportSink, AutoCloseable {
                             + "; add it with \"xmpp domain\" or \"xmpp multi_domain add\" first");
             return;
         }
-        newAccounts.add(new AccountTransfer.Entry(
+        newAccounts.add(new AccountImportExport.Entry(
                 account.toString(), password == null || password.isEmpty() ? null : password, keys));
-        if (newAccounts.size() == AccountTransfer.MAX_BATCH_ACCOUNTS) {
+        if (newAccounts.size() == AccountImportExport.MAX_BATCH_ACCOUNTS) {
             createAccounts();
         }
     }
 
     private void createAccounts() throws ConsoleException {
-        List<AccountTransfer.Entry> entries = List.copyOf(newAccounts);
+        List<AccountImportExport.Entry> entries = List.copyOf(newAccounts);
         newAccounts.clear();
-        List<AccountTransfer.Result> results = dryRun || entries.isEmpty()
+        List<AccountImportExport.Result> results = dryRun || entries.isEmpty()
                 ? entries.stream().map(credentials::preview).toList()
                 : Await.done(credentials.create(entries), Await.CHANGE_TIMEOUT);
         for (int i = 0; i < results.size(); i++) {
-            AccountTransfer.Result result = results.get(i);
-            if (result.outcome() == AccountTransfer.Outcome.REFUSED) {
+            AccountImportExport.Result result = results.get(i);
+            if (result.outcome() == AccountImportExport.Outcome.REFUSED) {
                 skipped(result.jid(), result.reason());
-            } else if (result.outcome() == AccountTransfer.Outcome.EXISTS || (dryRun && !previewed.add(result.jid()))) {
+            } else if (result.outcome() == AccountImportExport.Outcome.EXISTS
+                    || (dryRun && !previewed.add(result.jid()))) {
                 report.alreadyPresent();
             } else {
                 report.add(DataKind.ACCOUNTS, 1);
@@ -146,7 +147,7 @@ final class Importer implements ImportSink, AutoCloseable {
         add(account, kind, content, null, "");
     }
 
-    private void add(BareJid account, DataKind kind, Element content, @Nullable ImportedNode node, String id)
+    private void add(BareJid account, DataKind kind, Element content, @Nullable ImportedPepNode node, String id)
             throws ConsoleException {
         if (!XmlWriter.isLegal(id) || (node != null && !XmlWriter.isLegal(node.name()))) {
             throw new IllegalArgumentException("a name has a control character");
@@ -195,7 +196,7 @@ final class Importer implements ImportSink, AutoCloseable {
     }
 
     @Override
-    public void pepNode(BareJid account, ImportedNode node) throws ConsoleException {
+    public void pepNode(BareJid account, ImportedPepNode node) throws ConsoleException {
         // Parse the JIDs now only to validate them, so that an invalid one is reported with its position in the input.
         node.affiliations().keySet().forEach(Jid::of);
         node.subscribers().forEach(Jid::of);
@@ -225,7 +226,7 @@ final class Importer implements ImportSink, AutoCloseable {
 
     @Override
     public void pepItem(BareJid account, String node, String id, Element payload) throws ConsoleException {
-        add(account, DataKind.PEP_ITEMS, payload, new ImportedNode(node, Map.of(), Map.of(), List.of()), id);
+        add(account, DataKind.PEP_ITEMS, payload, new ImportedPepNode(node, Map.of(), Map.of(), List.of()), id);
     }
 
     @Override
@@ -244,7 +245,7 @@ final class Importer implements ImportSink, AutoCloseable {
     @Override
     public void offlineMessage(BareJid account, Instant time, Element message) throws ConsoleException {
         // Convert the message now only to validate it, so that an error is reported with its position in the input.
-        StanzaElements.message(message, account);
+        MessageElementConverter.message(message, account);
         if (exists(account)) {
             records.add(account, DataKind.OFFLINE_MESSAGES, message, null, "", time);
         }

@@ -19,8 +19,8 @@ import org.trestle.node.console.Request;
 import org.trestle.node.migration.source.DamagedInputException;
 import org.trestle.node.migration.source.ImportSource;
 import org.trestle.node.migration.source.InputFiles;
+import org.trestle.node.shell.AtomicFileOutputStream;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.shell.NewFile;
 import org.trestle.node.shell.UnusableFileException;
 
 /** The commands {@code xmpp import} and {@code xmpp export}. A node runs one of them at a time, which bounds their memory and threads. */
@@ -109,7 +109,7 @@ public final class MigrationCommands implements Capability {
     private MigrationReport exportData(Request request) throws ConsoleException, IOException {
         MigrationReport report = new MigrationReport(request);
         begin();
-        try (NewFile file = request.terminal().create(request.argument(0), request.has("--force"))) {
+        try (AtomicFileOutputStream file = request.terminal().create(request.argument(0), request.has("--force"))) {
             Await.done(services.cluster().tables().barrier(), Await.CHANGE_TIMEOUT);
             Writer out = new BufferedWriter(new OutputStreamWriter(file, StandardCharsets.UTF_8));
             new Exporter(services, report, out).run();

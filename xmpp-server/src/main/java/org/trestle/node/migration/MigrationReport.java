@@ -9,9 +9,9 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
 import org.trestle.node.shell.ConsoleException;
 
 /** Counts the records of an import or export, shows its progress, and reports what it skips. Thread-safe. */
@@ -22,7 +22,7 @@ final class MigrationReport {
      */
     static final int MAX_LISTED = 100;
 
-    static final Fields<MigrationReport> FIELDS = fields();
+    static final OutputFields<MigrationReport> FIELDS = fields();
 
     private static final Duration PROGRESS_INTERVAL = Duration.ofSeconds(5);
     private static final int MAX_LINE_CHARS = 500;
@@ -44,15 +44,15 @@ final class MigrationReport {
         this.request = request;
     }
 
-    private static Fields<MigrationReport> fields() {
-        Fields<MigrationReport> fields =
-                Fields.<MigrationReport>of().with("Result", "result", Schema.TEXT, report -> report.summary);
+    private static OutputFields<MigrationReport> fields() {
+        OutputFields<MigrationReport> fields = OutputFields.<MigrationReport>of()
+                .with("Result", "result", OutputSchema.TEXT, report -> report.summary);
         for (DataKind kind : DataKind.values()) {
-            fields = fields.with(kind.label(), kind.jsonName(), Schema.NUMBER, report -> report.count(kind));
+            fields = fields.with(kind.label(), kind.jsonName(), OutputSchema.NUMBER, report -> report.count(kind));
         }
-        return fields.with("Already present", "already_present", Schema.NUMBER, report -> report.existing.get())
-                .with("Skipped", "skipped", Schema.NUMBER, report -> report.skipped.get())
-                .with("skipped_records", Schema.list(Schema.TEXT), report -> List.copyOf(report.listed));
+        return fields.with("Already present", "already_present", OutputSchema.NUMBER, report -> report.existing.get())
+                .with("Skipped", "skipped", OutputSchema.NUMBER, report -> report.skipped.get())
+                .with("skipped_records", OutputSchema.list(OutputSchema.TEXT), report -> List.copyOf(report.listed));
     }
 
     void add(DataKind kind, int records) {

@@ -12,11 +12,11 @@ import org.trestle.node.console.Await;
 import org.trestle.node.migration.source.ImportedRoom;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.store.StoreOperation;
-import org.trestle.xmpp.feature.muc.maintenance.RoomTransfer;
+import org.trestle.xmpp.feature.muc.maintenance.PersistentRoomImporter;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
 import org.trestle.xmpp.feature.muc.model.Room;
 import org.trestle.xmpp.feature.muc.model.RoomException;
-import org.trestle.xmpp.feature.muc.store.RoomServices;
+import org.trestle.xmpp.feature.muc.store.MucServiceDomains;
 import org.trestle.xmpp.feature.muc.vcard.VCardFeature;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
@@ -30,7 +30,7 @@ import org.trestle.xmpp.xml.XmlWriter;
 final class RoomImport {
     private static final int MAX_SUBJECT_CHARS = 16 * 1024;
 
-    private final RoomTransfer transfer;
+    private final PersistentRoomImporter transfer;
     private final Set<String> services;
     private final MigrationReport report;
     private final boolean dryRun;
@@ -41,7 +41,7 @@ final class RoomImport {
     RoomImport(MigrationDependencies node, MigrationReport report, boolean dryRun) {
         this.transfer = node.rooms();
         this.services =
-                RoomServices.all(node.cluster().tables(), node.settings().domainNames());
+                MucServiceDomains.all(node.cluster().tables(), node.settings().domainNames());
         this.report = report;
         this.dryRun = dryRun;
     }
@@ -135,12 +135,12 @@ final class RoomImport {
     StoreOperation.Import message(
             BareJid address, String id, Instant time, String nickname, @Nullable Jid sender, Element element) {
         Jid from = nickname.isEmpty() ? address : Jid.of(address + "/" + nickname);
-        return RoomTransfer.archived(
+        return PersistentRoomImporter.archived(
                 address,
                 Objects.requireNonNull(rooms.get(address)),
                 id,
                 time,
                 sender,
-                StanzaElements.message(element, from, address));
+                MessageElementConverter.message(element, from, address));
     }
 }

@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Locale;
 import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
 import org.jspecify.annotations.Nullable;
-import org.trestle.net.HostNames;
 import org.trestle.net.ServerIdentity;
+import org.trestle.net.SubjectAltNames;
 
 /** Finds the reasons why clients would reject a certificate even though it matches its key. */
 public final class CertificateChecks {
@@ -72,10 +72,10 @@ public final class CertificateChecks {
     }
 
     private static void names(List<String> found, X509Certificate own, @Nullable String domain) {
-        List<String> names = HostNames.of(own);
+        List<String> names = SubjectAltNames.of(own);
         if (names.isEmpty()) {
             found.add("it names no host: clients check only the subject alternative names, not the common name");
-        } else if (domain != null && !HostNames.covers(own, domain)) {
+        } else if (domain != null && !SubjectAltNames.covers(own, domain)) {
             found.add("it is for " + String.join(", ", names) + ", not for " + domain);
         }
     }

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Objects;
 import org.trestle.net.ServerIdentity;
 import org.trestle.node.console.Request;
-import org.trestle.node.settings.NodeState;
+import org.trestle.node.settings.LocalNodeSettings;
 import org.trestle.node.shell.Utf8Input;
 
 /**
@@ -69,17 +69,17 @@ record CertificateSourceFiles(List<PkiFile> files) {
         return IdentityFiles.read(files.get(0), files.get(1), files.size() > 2 ? files.get(2) : null, now);
     }
 
-    boolean isInstalled(NodeState.Certificate installed) {
+    boolean isInstalled(LocalNodeSettings.Certificate installed) {
         return PkiDirectory.folder(named(installed)).equals(installed.folder());
     }
 
-    NodeState.Certificate install(PkiDirectory area, NodeState.Certificate before) throws PkiException {
-        return new NodeState.Certificate(
+    LocalNodeSettings.Certificate install(PkiDirectory area, LocalNodeSettings.Certificate before) throws PkiException {
+        return new LocalNodeSettings.Certificate(
                 before.key(), before.certificate(), before.bundle(), area.install(named(before)), before.sources());
     }
 
     /** Returns these files labelled with the file names that the operator gave when installing the certificate. */
-    private List<PkiFile> named(NodeState.Certificate installed) {
+    private List<PkiFile> named(LocalNodeSettings.Certificate installed) {
         List<PkiFile> named = new ArrayList<>(List.of(
                 new PkiFile(installed.key(), files.get(0).bytes()),
                 new PkiFile(installed.certificate(), files.get(1).bytes())));

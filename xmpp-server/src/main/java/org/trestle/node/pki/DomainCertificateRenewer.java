@@ -13,7 +13,7 @@ import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.net.ServerIdentity;
 import org.trestle.node.settings.HostedDomain;
 import org.trestle.node.settings.HostedDomain.NamedPem;
-import org.trestle.node.settings.NodeState;
+import org.trestle.node.settings.LocalNodeSettings;
 import org.trestle.node.settings.SharedSettings;
 
 /**
@@ -68,7 +68,7 @@ public final class DomainCertificateRenewer {
      * Rereads the source files of each domain's certificate, and replicates any newer certificate. Must not be called
      * concurrently.
      */
-    public void renew(NodeState state) {
+    public void renew(LocalNodeSettings state) {
         // Clear any earlier replication failure, because the loop below retries every renewal.
         replication.succeeded();
         List<CertificateProblem> found = new ArrayList<>();

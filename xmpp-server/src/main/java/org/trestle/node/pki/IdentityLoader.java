@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.net.ServerIdentity;
 import org.trestle.node.console.Request;
 import org.trestle.node.settings.HostedDomain;
-import org.trestle.node.settings.NodeState;
+import org.trestle.node.settings.LocalNodeSettings;
 import org.trestle.node.shell.ConsoleException;
 
 /** Loads the key and certificate that a command specifies as {@code <key-file> <crt-file> [<crt-bundle>] [--force]}. */
@@ -130,10 +130,10 @@ public final class IdentityLoader {
     }
 
     /** Stores the files on the node, and records their source paths if the node can read them there. */
-    public NodeState.Certificate install(Request request, LoadedIdentity found) throws ConsoleException {
+    public LocalNodeSettings.Certificate install(Request request, LoadedIdentity found) throws ConsoleException {
         List<PkiFile> installed = found.files();
         try {
-            return new NodeState.Certificate(
+            return new LocalNodeSettings.Certificate(
                     installed.get(0).name(),
                     installed.get(1).name(),
                     installed.size() > 2 ? installed.get(2).name() : null,

@@ -8,7 +8,7 @@ import org.slf4j.LoggerFactory;
 import org.trestle.net.ServerIdentity;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.pki.PkiDirectory.Role;
-import org.trestle.node.settings.NodeState;
+import org.trestle.node.settings.LocalNodeSettings;
 
 /**
  * Provides the key and certificate of a service. In order of precedence, they come from a console command, the
@@ -50,14 +50,14 @@ public final class IdentitySource {
     }
 
     /** Loads the identity that currently applies. Fails if it is unusable. */
-    public ServerIdentity read(NodeState.@Nullable Certificate installed) throws PkiException {
+    public ServerIdentity read(LocalNodeSettings.@Nullable Certificate installed) throws PkiException {
         ServerIdentity found = find(installed);
         problem = null;
         sourceProblem = null;
         return found;
     }
 
-    private ServerIdentity find(NodeState.@Nullable Certificate installed) throws PkiException {
+    private ServerIdentity find(LocalNodeSettings.@Nullable Certificate installed) throws PkiException {
         Instant now = dependencies.clock().get();
         PkiDirectory files = dependencies.files();
         if (installed != null && files != null) {
@@ -74,7 +74,7 @@ public final class IdentitySource {
      * @param domain the domain that clients expect; null if there is no specific one
      */
     public ServerIdentity renew(
-            NodeState.@Nullable Certificate installed, ServerIdentity present, @Nullable String domain) {
+            LocalNodeSettings.@Nullable Certificate installed, ServerIdentity present, @Nullable String domain) {
         try {
             ServerIdentity fresh = find(installed);
             if (fresh.certificateFile().equals(present.certificateFile())) {
@@ -95,8 +95,8 @@ public final class IdentitySource {
      * Reinstalls the certificate if the files from which the operator installed it have changed. Returns null if they
      * are unchanged or unusable.
      */
-    public NodeState.@Nullable Certificate installRenewed(
-            NodeState.@Nullable Certificate installed, ServerIdentity present, @Nullable String domain) {
+    public LocalNodeSettings.@Nullable Certificate installRenewed(
+            LocalNodeSettings.@Nullable Certificate installed, ServerIdentity present, @Nullable String domain) {
         PkiDirectory files = dependencies.files();
         if (files == null || installed == null || !CertificateSourceFiles.allExist(installed.sources())) {
             sourceProblem = null;
@@ -145,7 +145,7 @@ public final class IdentitySource {
         return found == null ? sourceProblem : found;
     }
 
-    private static ServerIdentity installed(PkiDirectory files, NodeState.Certificate installed, Instant now)
+    private static ServerIdentity installed(PkiDirectory files, LocalNodeSettings.Certificate installed, Instant now)
             throws PkiException {
         String folder = installed.folder();
         String bundle = installed.bundle();

@@ -14,11 +14,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.net.ServerIdentity;
-import org.trestle.net.ServerKeys;
+import org.trestle.net.SniKeyManager;
 import org.trestle.node.config.HostName;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.settings.HostedDomain;
-import org.trestle.node.settings.NodeState;
+import org.trestle.node.settings.LocalNodeSettings;
 import org.trestle.node.settings.SharedSettings;
 
 /**
@@ -38,7 +38,7 @@ public final class NodeCertificates {
     private final CertificateValidator validator;
     private final IdentitySource source;
     private final Supplier<Instant> clock;
-    private final ServerKeys keys;
+    private final SniKeyManager keys;
     private final CertificateExpiryTracker expiry = new CertificateExpiryTracker();
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
     private volatile Map<String, ServerIdentity> domains = Map.of();
@@ -64,7 +64,7 @@ public final class NodeCertificates {
             NodeConfig config,
             PkiDirectory files,
             SharedSettings settings,
-            NodeState state,
+            LocalNodeSettings state,
             Issuer issuer,
             Supplier<Instant> clock)
             throws PkiException {
@@ -76,7 +76,7 @@ public final class NodeCertificates {
         this.validator = CertificateValidator.of(config);
         this.source = new IdentitySource(new IdentitySource.Dependencies(
                 "the node's", "", files, config.tls(), this::withoutFiles, validator, clock));
-        this.keys = new ServerKeys(source.read(state.certificate()));
+        this.keys = new SniKeyManager(source.read(state.certificate()));
         activate(own());
     }
 
@@ -86,7 +86,7 @@ public final class NodeCertificates {
     }
 
     /** Returns the keys from which TLS handshakes choose. */
-    public ServerKeys keys() {
+    public SniKeyManager keys() {
         return keys;
     }
 
@@ -141,7 +141,7 @@ public final class NodeCertificates {
     }
 
     /** Activates the certificate that {@code state} names. Fails without changing anything if it is unusable. */
-    public void load(NodeState state) throws PkiException {
+    public void load(LocalNodeSettings state) throws PkiException {
         activate(source.read(state.certificate()));
         validate();
         listeners.forEach(Runnable::run);
@@ -151,7 +151,7 @@ public final class NodeCertificates {
      * Reinstalls the node's certificate if the files from which the operator installed it have changed. Returns null if
      * they are unchanged or unusable.
      */
-    public NodeState.@Nullable Certificate installRenewed(NodeState state) {
+    public LocalNodeSettings.@Nullable Certificate installRenewed(LocalNodeSettings state) {
         return source.installRenewed(state.certificate(), own(), domain());
     }
 
@@ -159,7 +159,7 @@ public final class NodeCertificates {
      * Reloads all certificates and warns about those that expire soon. An unusable certificate never replaces a usable
      * one.
      */
-    public void renew(NodeState state) {
+    public void renew(LocalNodeSettings state) {
         activate(source.renew(state.certificate(), own(), domain()));
         validate();
         listeners.forEach(Runnable::run);

@@ -13,9 +13,9 @@ import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 
@@ -26,10 +26,11 @@ import org.trestle.node.shell.ConsoleException;
 public final class PkiCommands implements Capability {
     private static final String PASSWORD_FILE = "--password-file";
 
-    private static final Fields<List<String>> FILES = Fields.lines("files", Schema.TEXT, name -> name, "no files");
+    private static final OutputFields<List<String>> FILES =
+            OutputFields.lines("files", OutputSchema.TEXT, name -> name, "no files");
 
-    private static final Fields<List<PkiObjectInfo>> OBJECTS =
-            Fields.blocks("objects", PkiObjectInfo.FIELDS, "nothing");
+    private static final OutputFields<List<PkiObjectInfo>> OBJECTS =
+            OutputFields.blocks("objects", PkiObjectInfo.FIELDS, "nothing");
 
     private final SharedSettings settings;
     private final PkiFileResolver files;
@@ -105,7 +106,7 @@ public final class PkiCommands implements Capability {
     }
 
     private static <R> CommandDefinition<PkiCommands, R> look(
-            String words, String usage, String summary, Fields<R> result, Step<R> step) {
+            String words, String usage, String summary, OutputFields<R> result, Step<R> step) {
         return CommandDefinition.readOnly(words, usage, summary, result, withConsoleErrors(step));
     }
 

@@ -5,8 +5,8 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
+import org.trestle.node.shell.AtomicFileOutputStream;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.shell.NewFile;
 import org.trestle.node.shell.Terminal;
 import org.trestle.node.shell.Utf8Input;
 
@@ -19,7 +19,7 @@ public record PkiDirectoryTerminal(Terminal terminal, PkiDirectory area, FileCre
     /** Creates the files that a command writes; see {@link Terminal#create}. */
     @FunctionalInterface
     public interface FileCreator {
-        NewFile create(String name, boolean replace) throws IOException, ConsoleException;
+        AtomicFileOutputStream create(String name, boolean replace) throws IOException, ConsoleException;
     }
 
     /** Creates a terminal that writes the output files of commands on the operator's side and not on the node. */
@@ -81,7 +81,7 @@ public record PkiDirectoryTerminal(Terminal terminal, PkiDirectory area, FileCre
     }
 
     @Override
-    public NewFile create(String name, boolean replace) throws IOException, ConsoleException {
+    public AtomicFileOutputStream create(String name, boolean replace) throws IOException, ConsoleException {
         return creator.create(name, replace);
     }
 

@@ -10,17 +10,17 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.node.pki.PkiDirectory.Role;
-import org.trestle.node.settings.NodeState;
+import org.trestle.node.settings.LocalNodeSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.shell.Terminal;
 
 /** Resolves a file name that an operator gave: first among the operator's local files, then on the node. */
 public final class PkiFileResolver {
     private final PkiDirectory area;
-    private final Supplier<NodeState> state;
+    private final Supplier<LocalNodeSettings> state;
 
     /** @param state supplies the node's current state, which names the files that XMPP and the relay use */
-    public PkiFileResolver(PkiDirectory area, Supplier<NodeState> state) {
+    public PkiFileResolver(PkiDirectory area, Supplier<LocalNodeSettings> state) {
         this.area = area;
         this.state = state;
     }
@@ -81,7 +81,10 @@ public final class PkiFileResolver {
     }
 
     private static void add(
-            Map<String, PkiFile> found, PkiDirectory area, String prefix, NodeState.@Nullable Certificate installed)
+            Map<String, PkiFile> found,
+            PkiDirectory area,
+            String prefix,
+            LocalNodeSettings.@Nullable Certificate installed)
             throws PkiException {
         if (installed == null || installed.folder() == null) {
             return;

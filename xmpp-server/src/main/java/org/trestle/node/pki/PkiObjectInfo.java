@@ -7,9 +7,9 @@ import org.bouncycastle.asn1.pkcs.PrivateKeyInfo;
 import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
 import org.bouncycastle.pkcs.PKCS10CertificationRequest;
 import org.jspecify.annotations.Nullable;
-import org.trestle.net.HostNames;
-import org.trestle.node.console.Fields;
-import org.trestle.node.console.Schema;
+import org.trestle.net.SubjectAltNames;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 
 /**
  * Describes one object in a file: a certificate, a certificate signing request, or something else.
@@ -26,24 +26,24 @@ record PkiObjectInfo(
     private record CertificateInfo(
             String subject, String issuer, String serial, Instant from, Instant until, String sha256) {}
 
-    static final Fields<PkiObjectInfo> FIELDS = Fields.<PkiObjectInfo>of()
-            .optional("Request for", "subject", Schema.TEXT, PkiObjectInfo::requestFor)
-            .optional("Subject", "subject", Schema.TEXT, part(CertificateInfo::subject))
-            .optional("Subject alternative names", "names", Schema.list(Schema.TEXT), PkiObjectInfo::names)
-            .optional("Issuer", "issuer", Schema.TEXT, part(CertificateInfo::issuer))
-            .optional("Serial", "serial", Schema.TEXT, part(CertificateInfo::serial))
-            .optional("Valid from", "validFrom", Schema.TEXT, part(CertificateInfo::from))
-            .optional("Valid until", "validUntil", Schema.TEXT, part(CertificateInfo::until))
-            .optional("SHA-256", "sha256", Schema.TEXT, part(CertificateInfo::sha256))
-            .optional("Holds", "holds", Schema.TEXT, PkiObjectInfo::description);
+    static final OutputFields<PkiObjectInfo> FIELDS = OutputFields.<PkiObjectInfo>of()
+            .optional("Request for", "subject", OutputSchema.TEXT, PkiObjectInfo::requestFor)
+            .optional("Subject", "subject", OutputSchema.TEXT, part(CertificateInfo::subject))
+            .optional("Subject alternative names", "names", OutputSchema.list(OutputSchema.TEXT), PkiObjectInfo::names)
+            .optional("Issuer", "issuer", OutputSchema.TEXT, part(CertificateInfo::issuer))
+            .optional("Serial", "serial", OutputSchema.TEXT, part(CertificateInfo::serial))
+            .optional("Valid from", "validFrom", OutputSchema.TEXT, part(CertificateInfo::from))
+            .optional("Valid until", "validUntil", OutputSchema.TEXT, part(CertificateInfo::until))
+            .optional("SHA-256", "sha256", OutputSchema.TEXT, part(CertificateInfo::sha256))
+            .optional("Holds", "holds", OutputSchema.TEXT, PkiObjectInfo::description);
 
-    private static Fields.Getter<PkiObjectInfo, Object> part(Fields.Getter<CertificateInfo, Object> part) {
+    private static OutputFields.Getter<PkiObjectInfo, Object> part(OutputFields.Getter<CertificateInfo, Object> part) {
         return held -> held.certificate() == null ? null : part.of(held.certificate());
     }
 
     static PkiObjectInfo of(Object object) {
         if (object instanceof PKCS10CertificationRequest csr) {
-            return new PkiObjectInfo(csr.getSubject().toString(), null, HostNames.all(csr), null);
+            return new PkiObjectInfo(csr.getSubject().toString(), null, SubjectAltNames.all(csr), null);
         }
         String description = EncryptedKeys.isEncrypted(object)
                 ? "a private key, locked with a password (\"pki unlock\")"
@@ -61,6 +61,6 @@ record PkiObjectInfo(
                 certificate.getNotBefore().toInstant(),
                 certificate.getNotAfter().toInstant(),
                 Certificates.fingerprint(certificate));
-        return new PkiObjectInfo(null, issued, HostNames.all(certificate), null);
+        return new PkiObjectInfo(null, issued, SubjectAltNames.all(certificate), null);
     }
 }

@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Stream;
 import org.trestle.cluster.disk.DurableFiles;
-import org.trestle.net.HostNames;
 import org.trestle.net.ServerIdentity;
+import org.trestle.net.SubjectAltNames;
 
 /**
  * The certificate of a node that has no other: {@code tls/self.crt} and {@code tls/self.key} (mode 0600) in the data
@@ -70,7 +70,7 @@ public final class SelfSignedIdentityStore {
     }
 
     private static boolean fits(X509Certificate certificate, List<String> names, Instant now) {
-        Set<String> present = Set.copyOf(HostNames.of(certificate));
+        Set<String> present = Set.copyOf(SubjectAltNames.of(certificate));
         return present.containsAll(names)
                 && certificate.getNotAfter().toInstant().isAfter(now.plus(RENEWAL_MARGIN));
     }

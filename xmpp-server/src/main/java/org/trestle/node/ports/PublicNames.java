@@ -6,12 +6,12 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
-import org.trestle.cluster.api.UnreadableException;
+import org.trestle.cluster.api.UnreadableDataException;
+import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.cluster.time.Timers;
 
 /** The {@code trestle.node.public-name} of each node. A node that has one keeps it in a replicated row. Thread-safe. */
@@ -24,7 +24,7 @@ public final class PublicNames {
      */
     private static final String TABLE = ".public-names";
 
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
     private static final Duration RETRY_INTERVAL = Duration.ofSeconds(3);
 
     private final Cluster cluster;
@@ -38,7 +38,7 @@ public final class PublicNames {
         Row row = cluster.tables().get(TABLE, node.value());
         try {
             return row == null ? null : FORMAT.read(row.value(), in -> in.readUTF());
-        } catch (UnreadableException exception) {
+        } catch (UnreadableDataException exception) {
             return null;
         }
     }

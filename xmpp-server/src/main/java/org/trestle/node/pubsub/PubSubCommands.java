@@ -8,10 +8,10 @@ import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.pubsub.PubSubAdministration;
 import org.trestle.xmpp.feature.pubsub.PubSubAdministration.NodeSummary;
@@ -21,13 +21,17 @@ import org.trestle.xmpp.jid.Jid;
 public final class PubSubCommands implements Capability {
     private static final String FORCE = "--force";
 
-    private static final Fields<NodeSummary> NODE = Fields.<NodeSummary>of()
-            .with("Node", "node", Schema.TEXT, NodeSummary::name)
-            .with("Created by", "creator", Schema.TEXT, node -> node.creator().toString())
-            .with("Access model", "accessModel", Schema.TEXT, NodeSummary::accessModel)
-            .with("Items", "items", Schema.NUMBER, node -> (long) node.items())
-            .with("Bytes", "bytes", Schema.NUMBER, NodeSummary::bytes)
-            .with("Subscriptions", "subscriptions", Schema.NUMBER, node -> (long) node.subscriptions());
+    private static final OutputFields<NodeSummary> NODE = OutputFields.<NodeSummary>of()
+            .with("Node", "node", OutputSchema.TEXT, NodeSummary::name)
+            .with(
+                    "Created by",
+                    "creator",
+                    OutputSchema.TEXT,
+                    node -> node.creator().toString())
+            .with("Access model", "accessModel", OutputSchema.TEXT, NodeSummary::accessModel)
+            .with("Items", "items", OutputSchema.NUMBER, node -> (long) node.items())
+            .with("Bytes", "bytes", OutputSchema.NUMBER, NodeSummary::bytes)
+            .with("Subscriptions", "subscriptions", OutputSchema.NUMBER, node -> (long) node.subscriptions());
 
     private final Cluster cluster;
     private final PubSubAdministration administration;
@@ -53,7 +57,7 @@ public final class PubSubCommands implements Capability {
                         "xmpp pubsub list",
                         "<jid>",
                         "lists the PEP nodes of an account, or the nodes of a service such as pubsub.example.com, largest first",
-                        Fields.blocks("nodes", NODE, "There are no nodes at this address."),
+                        OutputFields.blocks("nodes", NODE, "There are no nodes at this address."),
                         PubSubCommands::list),
                 CommandDefinition.change(
                         "xmpp pubsub del",

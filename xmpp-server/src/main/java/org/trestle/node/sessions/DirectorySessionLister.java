@@ -6,9 +6,9 @@ import org.trestle.auth.accounts.Account;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
-import org.trestle.cluster.api.Attachment;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.ClusterStatus.Peer;
+import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.Directory;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.xmpp.server.ConnectedPeerInfo;
@@ -31,9 +31,9 @@ public record DirectorySessionLister(
         for (String domain : settings.domainNames()) {
             for (CallBridge bridge : callBridges.list()) {
                 String jid = bridge.name() + "." + domain;
-                List<Attachment> attachments =
+                List<ComponentConnectionEntry> attachments =
                         SessionQuery.contains(jid, part) ? directory.attachments(jid) : List.of();
-                for (Attachment attachment : attachments) {
+                for (ComponentConnectionEntry attachment : attachments) {
                     if (attachment.node().equals(node.id())) {
                         boolean active = attachment.equals(attachments.get(0));
                         found.add(connection(

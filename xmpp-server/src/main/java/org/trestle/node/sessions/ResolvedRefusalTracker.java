@@ -5,7 +5,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 import org.trestle.auth.callbridge.CallBridges;
-import org.trestle.cluster.api.Attachment;
+import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.Directory;
 
 /**
@@ -25,7 +25,7 @@ public final class ResolvedRefusalTracker {
         callBridges.onRevoked(name -> last.put(name, clock.get()));
         directory.listen(new Directory.Listener() {
             @Override
-            public void attached(Attachment attachment) {
+            public void attached(ComponentConnectionEntry attachment) {
                 lastConnection = clock.get();
                 last.put(attachment.domain(), lastConnection);
             }

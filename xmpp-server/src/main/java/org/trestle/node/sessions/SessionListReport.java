@@ -1,41 +1,43 @@
 package org.trestle.node.sessions;
 
-import org.trestle.node.console.Fields;
-import org.trestle.node.console.Schema;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.sessions.ConnectionInfo.Details;
 import org.trestle.turn.journal.TerminalEscaper;
 
 /** The output formats of {@code xmpp sessions} and {@code xmpp refusals}. */
 final class SessionListReport {
-    private static final Fields<ConnectionInfo> CONNECTION = Fields.<ConnectionInfo>of()
-            .with("jid", Schema.TEXT, ConnectionInfo::jid)
-            .with("callBridge", Schema.FLAG, ConnectionInfo::isBridge)
-            .with("state", Schema.TEXT, ConnectionInfo::role)
-            .with("node", Schema.TEXT, ConnectionInfo::node)
-            .optional("address", Schema.TEXT, connection -> {
+    private static final OutputFields<ConnectionInfo> CONNECTION = OutputFields.<ConnectionInfo>of()
+            .with("jid", OutputSchema.TEXT, ConnectionInfo::jid)
+            .with("callBridge", OutputSchema.FLAG, ConnectionInfo::isBridge)
+            .with("state", OutputSchema.TEXT, ConnectionInfo::role)
+            .with("node", OutputSchema.TEXT, ConnectionInfo::node)
+            .optional("address", OutputSchema.TEXT, connection -> {
                 Details details = connection.details();
                 return details == null ? null : details.address();
             })
-            .optional("tls", Schema.FLAG, connection -> {
+            .optional("tls", OutputSchema.FLAG, connection -> {
                 Details details = connection.details();
                 return details == null ? null : details.secured();
             })
-            .optional("since", Schema.TEXT, connection -> {
+            .optional("since", OutputSchema.TEXT, connection -> {
                 Details details = connection.details();
                 return details == null ? null : details.since();
             });
 
-    private static final Fields<RefusedLogins> REFUSAL = Fields.<RefusedLogins>of()
-            .with("cause", Schema.TEXT, refused -> refused.line().cause().code())
-            .with("node", Schema.TEXT, RefusedLogins::node)
-            .with("address", Schema.TEXT, refused -> refused.line().address())
-            .optional("username", Schema.TEXT, refused -> refused.line().username())
-            .with("detail", Schema.TEXT, refused -> refused.line().detail())
-            .with("count", Schema.NUMBER, refused -> refused.line().count())
-            .with("first", Schema.TEXT, refused -> refused.line().first())
-            .with("last", Schema.TEXT, refused -> refused.line().last())
+    private static final OutputFields<RefusedLogins> REFUSAL = OutputFields.<RefusedLogins>of()
+            .with("cause", OutputSchema.TEXT, refused -> refused.line().cause().code())
+            .with("node", OutputSchema.TEXT, RefusedLogins::node)
+            .with("address", OutputSchema.TEXT, refused -> refused.line().address())
+            .optional("username", OutputSchema.TEXT, refused -> refused.line().username())
+            .with("detail", OutputSchema.TEXT, refused -> refused.line().detail())
+            .with("count", OutputSchema.NUMBER, refused -> refused.line().count())
+            .with("first", OutputSchema.TEXT, refused -> refused.line().first())
+            .with("last", OutputSchema.TEXT, refused -> refused.line().last())
             .optional(
-                    "component", Schema.FLAG, refused -> refused.line().cause().component());
+                    "component",
+                    OutputSchema.FLAG,
+                    refused -> refused.line().cause().component());
 
     /**
      * The result of {@code xmpp sessions}.
@@ -44,24 +46,24 @@ final class SessionListReport {
      */
     record Sessions(String filter, SessionPage results) {}
 
-    static final Fields<Sessions> SESSIONS = Fields.<Sessions>of()
-            .with("total", Schema.NUMBER, sessions -> sessions.results().total())
-            .with("most", Schema.NUMBER, sessions -> SessionQuery.MAX_RESULTS)
+    static final OutputFields<Sessions> SESSIONS = OutputFields.<Sessions>of()
+            .with("total", OutputSchema.NUMBER, sessions -> sessions.results().total())
+            .with("most", OutputSchema.NUMBER, sessions -> SessionQuery.MAX_RESULTS)
             .with(
                     "sessions",
-                    Schema.list(CONNECTION),
+                    OutputSchema.list(CONNECTION),
                     sessions -> sessions.results().found())
             .with(
                     "silentNodes",
-                    Schema.list(Schema.TEXT),
+                    OutputSchema.list(OutputSchema.TEXT),
                     sessions -> sessions.results().unresponsive())
-            .with("offset", Schema.NUMBER, sessions -> sessions.results().offset())
-            .optional("next", Schema.TEXT, sessions -> sessions.results().next())
+            .with("offset", OutputSchema.NUMBER, sessions -> sessions.results().offset())
+            .optional("next", OutputSchema.TEXT, sessions -> sessions.results().next())
             .withText(SessionListReport::format);
 
-    static final Fields<MergedResults<RefusedLogins>> REFUSALS = Fields.<MergedResults<RefusedLogins>>of()
-            .with("refusals", Schema.list(REFUSAL), MergedResults::found)
-            .with("silentNodes", Schema.list(Schema.TEXT), MergedResults::unresponsive)
+    static final OutputFields<MergedResults<RefusedLogins>> REFUSALS = OutputFields.<MergedResults<RefusedLogins>>of()
+            .with("refusals", OutputSchema.list(REFUSAL), MergedResults::found)
+            .with("silentNodes", OutputSchema.list(OutputSchema.TEXT), MergedResults::unresponsive)
             .withText(SessionListReport::format);
 
     private SessionListReport() {}

@@ -72,7 +72,7 @@ public final class SessionQuery {
     }
 
     private byte[] sessionPage(byte[] request) {
-        List<String> fields = TextRows.decode(request).get(0);
+        List<String> fields = RpcRowCodec.decode(request).get(0);
         int limit = Math.min(Integer.parseInt(fields.get(2)), MAX_RESULTS);
         return encode(localPage("", fields.get(0), fields.get(1), limit));
     }
@@ -92,7 +92,7 @@ public final class SessionQuery {
         List<List<String>> rows = new ArrayList<>();
         rows.add(List.of(Long.toString(page.total()), Long.toString(page.offset())));
         page.found().forEach(connection -> rows.add(connection.row()));
-        return TextRows.encode(rows);
+        return RpcRowCodec.encode(rows);
     }
 
     /**
@@ -100,7 +100,7 @@ public final class SessionQuery {
      * offset, so the requested page is selected from the reply here.
      */
     private static SessionPage decode(Peer node, byte[] reply, String after, int limit) {
-        List<List<String>> rows = TextRows.decode(reply);
+        List<List<String>> rows = RpcRowCodec.decode(reply);
         List<String> counts = rows.get(0);
         SessionPage page =
                 SessionPage.select(rows.stream().skip(1).map(row -> ConnectionInfo.of(node.name(), row)), after, limit);
@@ -109,7 +109,7 @@ public final class SessionQuery {
     }
 
     private byte[] refusals(byte[] request) {
-        return TextRows.encode(
+        return RpcRowCodec.encode(
                 journal.refusals().stream().map(RefusedLogins::row).toList());
     }
 
@@ -138,7 +138,7 @@ public final class SessionQuery {
         if (node.id().equals(cluster.self())) {
             return CompletableFuture.completedFuture(localPage(node.name(), filter, after, limit));
         }
-        byte[] request = TextRows.encode(List.of(List.of(filter, after, Integer.toString(limit))));
+        byte[] request = RpcRowCodec.encode(List.of(List.of(filter, after, Integer.toString(limit))));
         return cluster.rpc()
                 .call(node.id(), SESSION_PAGE, request)
                 .exceptionallyCompose(failure -> node.up()
@@ -175,7 +175,7 @@ public final class SessionQuery {
         CompletionStage<byte[]> reply = node.id().equals(cluster.self())
                 ? CompletableFuture.completedFuture(request).thenApply(this::refusals)
                 : cluster.rpc().call(node.id(), REFUSALS, request);
-        return reply.thenApply(TextRows::decode)
+        return reply.thenApply(RpcRowCodec::decode)
                 .thenApply(rows -> new MergedResults<>(
                         rows.size(),
                         rows.stream()

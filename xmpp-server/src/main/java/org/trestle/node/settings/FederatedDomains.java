@@ -5,7 +5,7 @@ import java.util.stream.Stream;
 import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.feature.jitsi.JitsiInstallation;
 import org.trestle.xmpp.feature.jitsi.JitsiInstallations;
-import org.trestle.xmpp.feature.muc.store.RoomServices;
+import org.trestle.xmpp.feature.muc.store.MucServiceDomains;
 import org.trestle.xmpp.federation.policy.FederationMode;
 import org.trestle.xmpp.federation.policy.FederationStore;
 
@@ -27,7 +27,7 @@ public final class FederatedDomains {
                 .filter(domain -> jitsi.stream()
                         .noneMatch(each -> domain.equals(each.serviceAccountDomain()) || domain.equals(each.guests())))
                 .toList();
-        return Stream.concat(own.stream(), RoomServices.all(tables, own).stream())
+        return Stream.concat(own.stream(), MucServiceDomains.all(tables, own).stream())
                 .filter(domain -> jitsi.stream().noneMatch(each -> domain.equals(each.rooms())))
                 .distinct()
                 .toList();

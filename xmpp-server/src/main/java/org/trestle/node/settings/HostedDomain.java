@@ -5,8 +5,8 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.ByteFormat;
-import org.trestle.cluster.api.UnreadableException;
+import org.trestle.cluster.api.UnreadableDataException;
+import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * A domain that the cluster serves.
@@ -15,7 +15,7 @@ import org.trestle.cluster.api.UnreadableException;
  * @param identity the domain's own key and certificate, or null if it uses the node's certificate
  */
 public record HostedDomain(String name, @Nullable Identity identity) {
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     /** The name of a file as the operator gave it, and its PEM content. */
     public record NamedPem(String name, String pem) {
@@ -51,7 +51,7 @@ public record HostedDomain(String name, @Nullable Identity identity) {
     public static HostedDomain decode(String name, byte[] value) {
         try {
             return FORMAT.read(value, in -> new HostedDomain(name, in.readBoolean() ? identity(in) : null));
-        } catch (UnreadableException unreadable) {
+        } catch (UnreadableDataException unreadable) {
             if (unreadable.isNewer()) {
                 return new HostedDomain(name, null);
             }
@@ -65,10 +65,10 @@ public record HostedDomain(String name, @Nullable Identity identity) {
 
     private static void write(DataOutputStream out, NamedPem file) throws IOException {
         out.writeUTF(file.name());
-        ByteFormat.bytes(out, file.pem().getBytes(StandardCharsets.UTF_8));
+        VersionedEncoding.bytes(out, file.pem().getBytes(StandardCharsets.UTF_8));
     }
 
     private static NamedPem read(DataInputStream in) throws IOException {
-        return new NamedPem(in.readUTF(), new String(ByteFormat.bytes(in), StandardCharsets.UTF_8));
+        return new NamedPem(in.readUTF(), new String(VersionedEncoding.bytes(in), StandardCharsets.UTF_8));
     }
 }

@@ -81,9 +81,9 @@ final class RemoteTerminal implements Terminal {
     }
 
     @Override
-    public NewFile create(String name, boolean replace) throws IOException, ConsoleException {
+    public AtomicFileOutputStream create(String name, boolean replace) throws IOException, ConsoleException {
         ask(ConsoleFrames.CREATE, ConsoleFrames.join(name.getBytes(StandardCharsets.UTF_8), new byte[replace ? 1 : 0]));
-        return new NewFile() {
+        return new AtomicFileOutputStream() {
             @Override
             public void write(byte[] bytes, int offset, int length) throws IOException {
                 ConsoleFrames.send(channel, ConsoleFrames.CONTENT, Arrays.copyOfRange(bytes, offset, offset + length));

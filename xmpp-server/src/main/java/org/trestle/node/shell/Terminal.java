@@ -53,7 +53,7 @@ public interface Terminal {
     }
 
     /** Creates a file on the operator's side. {@code replace} allows it to replace an existing file. */
-    default NewFile create(String name, boolean replace) throws IOException, ConsoleException {
+    default AtomicFileOutputStream create(String name, boolean replace) throws IOException, ConsoleException {
         throw new ConsoleException("this connection cannot write files; run the command on a node, or use HTTPS");
     }
 

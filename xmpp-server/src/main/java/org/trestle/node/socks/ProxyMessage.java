@@ -1,7 +1,7 @@
 package org.trestle.node.socks;
 
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * A request to one connection of the proxy, which may be on another node.
@@ -9,7 +9,7 @@ import org.trestle.cluster.api.NodeId;
  * @param connection the random ID of the addressed connection
  */
 record ProxyMessage(Kind kind, long connection, byte[] payload) {
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     /** The kinds of requests. Their names are sent between nodes. */
     enum Kind {
@@ -65,12 +65,12 @@ record ProxyMessage(Kind kind, long connection, byte[] payload) {
         return FORMAT.write(out -> {
             out.writeUTF(kind.name());
             out.writeLong(connection);
-            ByteFormat.bytes(out, payload);
+            VersionedEncoding.bytes(out, payload);
         });
     }
 
     static ProxyMessage decode(byte[] bytes) {
         return FORMAT.read(
-                bytes, in -> new ProxyMessage(Kind.valueOf(in.readUTF()), in.readLong(), ByteFormat.bytes(in)));
+                bytes, in -> new ProxyMessage(Kind.valueOf(in.readUTF()), in.readLong(), VersionedEncoding.bytes(in)));
     }
 }

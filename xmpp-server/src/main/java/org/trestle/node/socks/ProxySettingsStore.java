@@ -2,17 +2,17 @@ package org.trestle.node.socks;
 
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.xmpp.feature.FileServices;
 
 /** Stores the cluster's settings of the SOCKS5 proxy. Thread-safe. */
 final class ProxySettingsStore {
     private static final String TABLE = "socks-proxy";
     private static final String KEY = "settings";
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     private final Tables tables;
 

@@ -9,10 +9,10 @@ import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.PageOptions;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.FileServices;
 
@@ -22,19 +22,19 @@ public final class SocksCommands implements Capability {
 
     private record Status(FileServices.@Nullable StreamHost address, int connections) {}
 
-    private static final Fields<Status> STATUS = Fields.<Status>of()
-            .with("Offered", "offered", Schema.FLAG, status -> status.address() != null)
+    private static final OutputFields<Status> STATUS = OutputFields.<Status>of()
+            .with("Offered", "offered", OutputSchema.FLAG, status -> status.address() != null)
             .optional(
                     "Host",
                     "host",
-                    Schema.TEXT,
+                    OutputSchema.TEXT,
                     status -> status.address() == null ? null : status.address().host())
             .optional(
                     "Port",
                     "port",
-                    Schema.NUMBER,
+                    OutputSchema.NUMBER,
                     status -> status.address() == null ? null : status.address().port())
-            .with("Connections", "connections", Schema.NUMBER, Status::connections);
+            .with("Connections", "connections", OutputSchema.NUMBER, Status::connections);
 
     private final SocksProxy proxy;
 

@@ -16,17 +16,17 @@ import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
 import org.trestle.node.console.Finding;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
 import org.trestle.node.settings.SharedSettings;
+import org.trestle.node.shell.AtomicFileOutputStream;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.shell.NewFile;
 import org.trestle.node.xmpp.CallBridgeCommands;
 import org.trestle.xmpp.feature.calls.live.LiveCall;
-import org.trestle.xmpp.feature.calls.live.SpaceHost;
+import org.trestle.xmpp.feature.calls.live.SpaceHostingBridge;
 
 /** The {@code bridge} commands, which configure the packaged call bridge and show the bridges that host spaces. */
 public final class BridgeSetupCommands implements Capability {
@@ -45,27 +45,35 @@ public final class BridgeSetupCommands implements Capability {
      */
     public record Parts(SpaceServices services, CallBridges callBridges, Path data, BridgeConfigWriter writer) {}
 
-    private record HostView(SpaceHost host, List<LiveCall> calls) {}
+    private record HostView(SpaceHostingBridge host, List<LiveCall> calls) {}
 
-    private static final Fields<List<HostView>> STATUS = Fields.blocks(
+    private static final OutputFields<List<HostView>> STATUS = OutputFields.blocks(
             "bridges",
-            Fields.<HostView>of()
+            OutputFields.<HostView>of()
                     .with(
                             "Call bridge",
                             "bridge",
-                            Schema.TEXT,
+                            OutputSchema.TEXT,
                             view -> view.host().domain())
-                    .with("Media", "media", Schema.TEXT, view -> view.host().media())
+                    .with(
+                            "Media",
+                            "media",
+                            OutputSchema.TEXT,
+                            view -> view.host().media())
                     .with(
                             "Largest call",
                             "capacity",
-                            Schema.NUMBER,
+                            OutputSchema.NUMBER,
                             view -> view.host().capacity())
-                    .with("Calls", "calls", Schema.NUMBER, view -> view.calls().size())
+                    .with(
+                            "Calls",
+                            "calls",
+                            OutputSchema.NUMBER,
+                            view -> view.calls().size())
                     .with(
                             "Participants",
                             "participants",
-                            Schema.NUMBER,
+                            OutputSchema.NUMBER,
                             view -> view.calls().stream()
                                     .mapToInt(call -> call.members().size())
                                     .sum()),
@@ -140,7 +148,7 @@ public final class BridgeSetupCommands implements Capability {
                     "a bridge on another host needs a name of its own, as in \"bridge init bridge2 --output bridge.conf\"");
         }
         String name = given != null ? given : defaultName(services.cluster().self());
-        NewFile file = output == null ? null : request.terminal().create(output, request.has("--force"));
+        AtomicFileOutputStream file = output == null ? null : request.terminal().create(output, request.has("--force"));
         CallBridge bridge = parts.callBridges().find(name);
         if (bridge == null) {
             CallBridgeCommands.checkAddressIsFree(services.cluster(), settings, name);

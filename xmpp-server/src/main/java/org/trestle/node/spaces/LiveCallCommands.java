@@ -11,10 +11,10 @@ import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.DurationText;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.turn.journal.TerminalEscaper;
 import org.trestle.xmpp.feature.calls.live.LiveCall;
@@ -26,37 +26,41 @@ public final class LiveCallCommands implements Capability {
     private record CallView(
             LiveCall call, String name, @Nullable String callId, boolean connected, int seconds) {}
 
-    private static final Fields<LiveCall.Member> MEMBER = Fields.<LiveCall.Member>of()
-            .with("name", Schema.TEXT, LiveCall.Member::name)
-            .with("account", Schema.TEXT, LiveCall.Member::account)
-            .with("owner", Schema.FLAG, LiveCall.Member::owner);
+    private static final OutputFields<LiveCall.Member> MEMBER = OutputFields.<LiveCall.Member>of()
+            .with("name", OutputSchema.TEXT, LiveCall.Member::name)
+            .with("account", OutputSchema.TEXT, LiveCall.Member::account)
+            .with("owner", OutputSchema.FLAG, LiveCall.Member::owner);
 
-    private static final Fields<CallView> SUMMARY = Fields.<CallView>of()
-            .with("Space", "name", Schema.TEXT, CallView::name)
-            .with("id", Schema.TEXT, view -> view.call().id())
-            .with("space", Schema.TEXT, view -> view.call().space())
-            .with("Call ID", "callId", Schema.TEXT, CallView::callId)
-            .with("Call bridge", "bridge", Schema.TEXT, view -> view.call().bridge())
-            .with("Bridge connected", "bridgeConnected", Schema.FLAG, CallView::connected)
-            .with("started", Schema.TEXT, view -> view.call().started().truncatedTo(ChronoUnit.SECONDS))
+    private static final OutputFields<CallView> SUMMARY = OutputFields.<CallView>of()
+            .with("Space", "name", OutputSchema.TEXT, CallView::name)
+            .with("id", OutputSchema.TEXT, view -> view.call().id())
+            .with("space", OutputSchema.TEXT, view -> view.call().space())
+            .with("Call ID", "callId", OutputSchema.TEXT, CallView::callId)
+            .with(
+                    "Call bridge",
+                    "bridge",
+                    OutputSchema.TEXT,
+                    view -> view.call().bridge())
+            .with("Bridge connected", "bridgeConnected", OutputSchema.FLAG, CallView::connected)
+            .with("started", OutputSchema.TEXT, view -> view.call().started().truncatedTo(ChronoUnit.SECONDS))
             .with(
                     "Duration",
                     "durationSeconds",
-                    Schema.numberAs(seconds -> DurationText.format(Duration.ofSeconds(seconds))),
+                    OutputSchema.numberAs(seconds -> DurationText.format(Duration.ofSeconds(seconds))),
                     CallView::seconds)
-            .with("Locked", "locked", Schema.FLAG, view -> view.call().locked())
+            .with("Locked", "locked", OutputSchema.FLAG, view -> view.call().locked())
             .with(
                     "Participants",
                     "participants",
-                    Schema.NUMBER,
+                    OutputSchema.NUMBER,
                     view -> view.call().members().size())
-            .with("peakParticipants", Schema.NUMBER, view -> view.call().peak());
+            .with("peakParticipants", OutputSchema.NUMBER, view -> view.call().peak());
 
-    private static final Fields<CallView> DETAIL = SUMMARY.with(
-                    "members", Schema.list(MEMBER), view -> view.call().members())
+    private static final OutputFields<CallView> DETAIL = SUMMARY.with(
+                    "members", OutputSchema.list(MEMBER), view -> view.call().members())
             .withText(view -> SUMMARY.text(view) + memberLines(view.call()));
 
-    private static final Fields<List<CallView>> LIST = Fields.blocks("calls", SUMMARY, "no live calls");
+    private static final OutputFields<List<CallView>> LIST = OutputFields.blocks("calls", SUMMARY, "no live calls");
 
     private final SpaceServices services;
 

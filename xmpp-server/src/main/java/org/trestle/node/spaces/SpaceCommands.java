@@ -13,11 +13,11 @@ import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.PageOptions;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
 import org.trestle.node.console.Usage;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.calls.live.LiveCall;
@@ -58,39 +58,47 @@ public final class SpaceCommands implements Capability {
 
     private record PolicyView(GuestPolicy policy, String page) {}
 
-    private static final Fields<SpaceView> FIELDS = Fields.<SpaceView>of()
-            .with("Space", "name", Schema.TEXT, view -> view.space().displayName())
-            .with("ID", "id", Schema.TEXT, view -> view.space().id())
-            .with("URI", "uri", Schema.TEXT, view -> view.get(SpaceField.URI))
-            .optional("Secondary URI", "secondaryUri", Schema.TEXT, view -> view.get(SpaceField.SECONDARY_URI))
-            .with("Call ID", "callId", Schema.TEXT, view -> view.get(SpaceField.CALL_ID))
-            .with("Has passcode", "hasPasscode", Schema.FLAG, view -> view.get(SpaceField.PASSCODE) != null)
-            .optional("Passcode", "passcode", Schema.TEXT, view -> view.secret(SpaceField.PASSCODE))
-            .with("Owner", "owner", Schema.TEXT, view -> view.get(SpaceField.OWNER_JID))
-            .with("Admits guests", "guests", Schema.FLAG, view -> view.space().admitsNonMembers())
-            .optional("Participants", "participants", Schema.NUMBER, view -> participants(view.call()))
-            .optional("secret", Schema.TEXT, view -> view.secret(SpaceField.SECRET))
-            .optional("Join link", "link", Schema.TEXT, SpaceView::link);
+    private static final OutputFields<SpaceView> FIELDS = OutputFields.<SpaceView>of()
+            .with("Space", "name", OutputSchema.TEXT, view -> view.space().displayName())
+            .with("ID", "id", OutputSchema.TEXT, view -> view.space().id())
+            .with("URI", "uri", OutputSchema.TEXT, view -> view.get(SpaceField.URI))
+            .optional("Secondary URI", "secondaryUri", OutputSchema.TEXT, view -> view.get(SpaceField.SECONDARY_URI))
+            .with("Call ID", "callId", OutputSchema.TEXT, view -> view.get(SpaceField.CALL_ID))
+            .with("Has passcode", "hasPasscode", OutputSchema.FLAG, view -> view.get(SpaceField.PASSCODE) != null)
+            .optional("Passcode", "passcode", OutputSchema.TEXT, view -> view.secret(SpaceField.PASSCODE))
+            .with("Owner", "owner", OutputSchema.TEXT, view -> view.get(SpaceField.OWNER_JID))
+            .with(
+                    "Admits guests",
+                    "guests",
+                    OutputSchema.FLAG,
+                    view -> view.space().admitsNonMembers())
+            .optional("Participants", "participants", OutputSchema.NUMBER, view -> participants(view.call()))
+            .optional("secret", OutputSchema.TEXT, view -> view.secret(SpaceField.SECRET))
+            .optional("Join link", "link", OutputSchema.TEXT, SpaceView::link);
 
-    private static final Fields<SpacePage> LIST = Fields.<SpacePage>of()
-            .with("spaces", Schema.list(FIELDS), SpacePage::spaces)
-            .with("offset", Schema.NUMBER, SpacePage::offset)
-            .with("total", Schema.NUMBER, SpacePage::total)
+    private static final OutputFields<SpacePage> LIST = OutputFields.<SpacePage>of()
+            .with("spaces", OutputSchema.list(FIELDS), SpacePage::spaces)
+            .with("offset", OutputSchema.NUMBER, SpacePage::offset)
+            .with("total", OutputSchema.NUMBER, SpacePage::total)
             .withText(SpaceCommands::format);
 
-    private static final Fields<PolicyView> POLICY = Fields.<PolicyView>of()
-            .with("Join page", "page", Schema.TEXT, PolicyView::page)
-            .with("url", Schema.TEXT, view -> view.policy().url())
+    private static final OutputFields<PolicyView> POLICY = OutputFields.<PolicyView>of()
+            .with("Join page", "page", OutputSchema.TEXT, PolicyView::page)
+            .with("url", OutputSchema.TEXT, view -> view.policy().url())
             .with(
                     "Joining by call ID",
                     "callIds",
-                    Schema.FLAG,
+                    OutputSchema.FLAG,
                     view -> view.policy().allowsIdEntry() && view.policy().resolveCoSpaceCallIds())
-            .with("Joining by link", "links", Schema.FLAG, view -> view.policy().allowWeblinkAccess())
+            .with(
+                    "Joining by link",
+                    "links",
+                    OutputSchema.FLAG,
+                    view -> view.policy().allowWeblinkAccess())
             .with(
                     "Sign-in offered",
                     "signIn",
-                    Schema.FLAG,
+                    OutputSchema.FLAG,
                     view -> view.policy().showSignIn());
 
     private final SpaceServices services;
@@ -207,7 +215,7 @@ public final class SpaceCommands implements Capability {
 
     private static String format(SpacePage page) {
         String none = page.filtered() ? "no spaces match" : "no spaces; add one with \"space add <name>\"";
-        return Fields.blocks("spaces", FIELDS, none).text(page.spaces())
+        return OutputFields.blocks("spaces", FIELDS, none).text(page.spaces())
                 + PageOptions.continuation(page.offset(), page.spaces().size(), page.total());
     }
 

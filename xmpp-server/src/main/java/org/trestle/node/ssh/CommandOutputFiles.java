@@ -13,8 +13,8 @@ import org.trestle.auth.ErrorCategory;
 import org.trestle.node.pki.PkiDirectory;
 import org.trestle.node.pki.PkiDirectoryTerminal;
 import org.trestle.node.pki.PkiException;
+import org.trestle.node.shell.AtomicFileOutputStream;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.shell.NewFile;
 import org.trestle.node.shell.Terminal;
 
 /**
@@ -38,7 +38,7 @@ final class CommandOutputFiles implements PkiDirectoryTerminal.FileCreator, Auto
     }
 
     @Override
-    public NewFile create(String name, boolean replace) throws ConsoleException {
+    public AtomicFileOutputStream create(String name, boolean replace) throws ConsoleException {
         if (!area.isName(name)) {
             throw new ConsoleException("\"" + name + "\" is not a valid file name over SSH: use at most 100 letters, "
                     + "digits, dots, hyphens and underscores, without a directory");
@@ -75,7 +75,7 @@ final class CommandOutputFiles implements PkiDirectoryTerminal.FileCreator, Auto
         }
     }
 
-    private final class OutputFile extends NewFile {
+    private final class OutputFile extends AtomicFileOutputStream {
         private final String name;
         private final Path temporaryFile;
         private final FileChannel channel;

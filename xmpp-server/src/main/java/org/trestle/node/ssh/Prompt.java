@@ -14,9 +14,9 @@ import org.jline.reader.Reference;
 import org.jline.reader.impl.history.DefaultHistory;
 import org.jspecify.annotations.Nullable;
 import org.trestle.node.console.CommandMatcher;
+import org.trestle.node.console.CompletionSuggester;
+import org.trestle.node.console.CompletionSuggester.Suggestion;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Suggestions;
-import org.trestle.node.console.Suggestions.Suggestion;
 import org.trestle.node.console.Usage;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.turn.journal.TerminalEscaper;
@@ -35,9 +35,9 @@ final class Prompt {
     private ConsoleCommand.Permission right = ConsoleCommand.Permission.LOOK;
 
     /** The available commands and argument values. */
-    record Help(List<ConsoleCommand<?>> verbs, Suggestions.Values values) {
-        Suggestions of(ConsoleCommand.Permission right) {
-            return new Suggestions(
+    record Help(List<ConsoleCommand<?>> verbs, CompletionSuggester.Values values) {
+        CompletionSuggester of(ConsoleCommand.Permission right) {
+            return new CompletionSuggester(
                     verbs.stream()
                             .filter(command -> right.covers(command.permission()))
                             .toList(),

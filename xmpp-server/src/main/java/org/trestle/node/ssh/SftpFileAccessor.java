@@ -133,7 +133,7 @@ final class SftpFileAccessor implements SftpFileSystemAccessor, SftpEventListene
         if (content == null) {
             throw new AccessDeniedException(name, null, "files that may contain secrets cannot be downloaded");
         }
-        return new Download(content);
+        return new SftpDownloadChannel(content);
     }
 
     @Override

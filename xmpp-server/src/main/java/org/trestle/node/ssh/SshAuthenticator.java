@@ -18,7 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.accounts.Operator;
 import org.trestle.auth.attempts.LoginRefusal;
-import org.trestle.auth.sasl.SaslChannel;
+import org.trestle.auth.sasl.SaslConnectionProperties;
 import org.trestle.auth.sasl.SaslExchange;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.sasl.SaslStep;
@@ -49,7 +49,8 @@ final class SshAuthenticator implements PasswordAuthenticator, PublickeyAuthenti
             journal.refused(peer, name, "no-account", "only operators can log in with SSH, and XMPP users cannot");
             return false;
         }
-        SaslChannel channel = new SaslChannel(true, false, ChannelBindings.NONE, List.of(), peer.getAddress());
+        SaslConnectionProperties channel =
+                new SaslConnectionProperties(true, false, ChannelBindings.NONE, List.of(), peer.getAddress());
         SaslExchange exchange = mechanisms.start("PLAIN", mechanisms.offer("", channel));
         if (exchange == null) {
             throw new IllegalStateException("PLAIN is not offered on a secured channel");

@@ -11,7 +11,7 @@ import org.apache.sshd.common.config.keys.PublicKeyEntry;
 import org.apache.sshd.common.digest.BuiltinDigests;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.accounts.Operator;
-import org.trestle.auth.accounts.Operators;
+import org.trestle.auth.accounts.OperatorAccountStore;
 import org.trestle.auth.accounts.SshAccess;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
@@ -19,21 +19,21 @@ import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
 import org.trestle.node.shell.ConsoleException;
 
 /** The {@code user ssh} and {@code user key} commands, which manage SSH access and public keys. */
 public final class SshCommands implements Capability {
     private record SshStatus(String state, int port, String fingerprint, List<String> names) {}
 
-    private static final Fields<SshStatus> STATUS = Fields.<SshStatus>of()
-            .with("SSH", "state", Schema.TEXT, SshStatus::state)
-            .with("Port", "port", Schema.NUMBER, SshStatus::port)
-            .with("Key of this node", "fingerprint", Schema.TEXT, SshStatus::fingerprint)
-            .with("Accounts", "accounts", Schema.list(Schema.TEXT), SshStatus::names);
+    private static final OutputFields<SshStatus> STATUS = OutputFields.<SshStatus>of()
+            .with("SSH", "state", OutputSchema.TEXT, SshStatus::state)
+            .with("Port", "port", OutputSchema.NUMBER, SshStatus::port)
+            .with("Key of this node", "fingerprint", OutputSchema.TEXT, SshStatus::fingerprint)
+            .with("Accounts", "accounts", OutputSchema.list(OutputSchema.TEXT), SshStatus::names);
 
     /**
      * An SSH public key, for display.
@@ -42,11 +42,11 @@ public final class SshCommands implements Capability {
      */
     private record Key(String fingerprint, String kind, String comment, String line) {}
 
-    private static final Fields<Key> KEY = Fields.<Key>of()
-            .with("fingerprint", Schema.TEXT, Key::fingerprint)
-            .with("kind", Schema.TEXT, Key::kind)
-            .with("comment", Schema.TEXT, Key::comment);
-    private static final Fields<List<Key>> KEYS = Fields.lines(
+    private static final OutputFields<Key> KEY = OutputFields.<Key>of()
+            .with("fingerprint", OutputSchema.TEXT, Key::fingerprint)
+            .with("kind", OutputSchema.TEXT, Key::kind)
+            .with("comment", OutputSchema.TEXT, Key::comment);
+    private static final OutputFields<List<Key>> KEYS = OutputFields.lines(
             "keys",
             KEY,
             key -> (key.fingerprint() + "  " + key.kind() + "  " + key.comment()).strip(),
@@ -55,7 +55,7 @@ public final class SshCommands implements Capability {
     private final Dependencies dependencies;
 
     /** The dependencies of the commands. */
-    public record Dependencies(Cluster cluster, Operators operators, SshAccess access, SshPortState place) {}
+    public record Dependencies(Cluster cluster, OperatorAccountStore operators, SshAccess access, SshPortState place) {}
 
     public SshCommands(Dependencies dependencies) {
         this.dependencies = dependencies;

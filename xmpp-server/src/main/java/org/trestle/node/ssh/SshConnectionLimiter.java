@@ -18,7 +18,7 @@ import org.apache.sshd.server.session.ServerSession;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.auth.attempts.AddressKey;
+import org.trestle.auth.attempts.IpRateLimitKey;
 import org.trestle.xmpp.stream.LoginListener;
 
 /**
@@ -109,7 +109,7 @@ final class SshConnectionLimiter implements SessionListener, ChannelListener {
 
     private static String address(Session session) {
         InetAddress address = SshAuthenticator.peer((ServerSession) session).getAddress();
-        return address == null ? "" : AddressKey.of(address);
+        return address == null ? "" : IpRateLimitKey.of(address);
     }
 
     @Override

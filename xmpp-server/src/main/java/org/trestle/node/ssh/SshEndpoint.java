@@ -67,7 +67,7 @@ final class SshEndpoint implements AutoCloseable {
         SshServer server = SshServer.setUpDefaultServer();
         server.setHost(addresses.stream().map(InetAddress::getHostAddress).collect(Collectors.joining(",")));
         server.setPort(port);
-        server.setSessionFactory(LimitedSession.factory(server));
+        server.setSessionFactory(PreAuthLimitedSshSession.factory(server));
         server.setIoServiceFactoryFactory(new Nio2ServiceFactoryFactory());
         server.setKeyPairProvider(KeyPairProvider.wrap(with.key().pair()));
         server.setPasswordAuthenticator(with.logins());

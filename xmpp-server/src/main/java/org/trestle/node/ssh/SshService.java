@@ -15,7 +15,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.auth.accounts.Operators;
+import org.trestle.auth.accounts.OperatorAccountStore;
 import org.trestle.auth.accounts.SshAccess;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.cluster.api.Cluster;
@@ -24,7 +24,7 @@ import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDispatcher;
-import org.trestle.node.console.Suggestions;
+import org.trestle.node.console.CompletionSuggester;
 import org.trestle.node.pki.PkiDirectory;
 import org.trestle.node.ports.ListenAddresses;
 import org.trestle.node.shell.ConsoleException;
@@ -66,12 +66,12 @@ public final class SshService implements Capability {
             Cluster cluster,
             SshPortState portState,
             SaslMechanisms mechanisms,
-            Operators operators,
+            OperatorAccountStore operators,
             SshAccess access,
             LoginListener journal,
             CommandDispatcher commands,
             PkiDirectory files,
-            Suggestions.Values values) {}
+            CompletionSuggester.Values values) {}
 
     public SshService(Dependencies dependencies, MeterRegistry registry) {
         this.monitor = new TaskMonitor("ssh-port", registry);

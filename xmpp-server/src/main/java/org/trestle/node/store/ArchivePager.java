@@ -3,7 +3,7 @@ package org.trestle.node.store;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.store.ArchiveName;
 import org.trestle.store.ArchivePage;
@@ -38,7 +38,7 @@ final class ArchivePager {
                         // so continue from its timestamp. Records with that timestamp may be read twice. That is
                         // harmless, because importing a record again replaces it.
                         previous != null
-                                        && Failures.cause(failure) instanceof StoreException known
+                                        && FailureCauses.cause(failure) instanceof StoreException known
                                         && known.reason() == StoreException.Reason.NOT_FOUND
                                 ? store.query(query.pageAfter(null)
                                         .start(previous.time())

@@ -15,12 +15,12 @@ import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.DiagnosedFunction;
 import org.trestle.node.console.Finding;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.PageOptions;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
-import org.trestle.node.console.ServerFunction;
 import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.diagnostics.alarms.AlarmTracker;
 import org.trestle.node.shell.ConsoleException;
@@ -64,28 +64,28 @@ public final class PostgresCommands implements Capability {
         }
     }
 
-    private static final Fields<Status> STATUS = Fields.<Status>of()
+    private static final OutputFields<Status> STATUS = OutputFields.<Status>of()
             .with(
                     "Database",
                     "url",
-                    Schema.TEXT,
+                    OutputSchema.TEXT,
                     status -> status.setting(settings -> settings.location().url()))
             .optional(
                     "User",
                     "user",
-                    Schema.TEXT,
+                    OutputSchema.TEXT,
                     status -> status.setting(settings -> settings.location().user()))
             .optional(
                     "Days kept on the nodes",
                     "keepDays",
-                    Schema.NUMBER,
+                    OutputSchema.NUMBER,
                     status -> status.setting(PostgresSettings::keepDays))
-            .optional("Evicted before", "evictedBefore", Schema.TEXT, Status::evictedBefore)
-            .optional("Archives", "archives", Schema.NUMBER, status -> status.used(Usage::archives))
-            .optional("Records", "records", Schema.NUMBER, status -> status.used(Usage::records))
-            .optional("Bytes", "bytes", Schema.NUMBER, status -> status.used(Usage::bytes))
-            .optional("Writes to ship", "backlog", Schema.NUMBER, status -> status.used(Usage::backlog))
-            .optional("Problem", "problem", Schema.TEXT, Status::problem)
+            .optional("Evicted before", "evictedBefore", OutputSchema.TEXT, Status::evictedBefore)
+            .optional("Archives", "archives", OutputSchema.NUMBER, status -> status.used(Usage::archives))
+            .optional("Records", "records", OutputSchema.NUMBER, status -> status.used(Usage::records))
+            .optional("Bytes", "bytes", OutputSchema.NUMBER, status -> status.used(Usage::bytes))
+            .optional("Writes to ship", "backlog", OutputSchema.NUMBER, status -> status.used(Usage::backlog))
+            .optional("Problem", "problem", OutputSchema.TEXT, Status::problem)
             .exit(status -> status.problem() == null ? 0 : 1);
 
     private final Cluster cluster;
@@ -221,7 +221,7 @@ public final class PostgresCommands implements Capability {
     }
 
     @Override
-    public Set<ServerFunction> diagnosedFunctions() {
+    public Set<DiagnosedFunction> diagnosedFunctions() {
         return Set.of();
     }
 }

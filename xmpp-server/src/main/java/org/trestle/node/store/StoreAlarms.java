@@ -71,8 +71,8 @@ public final class StoreAlarms implements AlarmTracker.Source {
             alarms.add(alarm(
                     Alarm.STORE_FULL,
                     node,
-                    "the store's disk has " + StoreSizes.format(health.freeBytes())
-                            + " free, and the store stops growing at " + StoreSizes.format(limits.reserveBytes())
+                    "the store's disk has " + ByteSizeFormat.format(health.freeBytes())
+                            + " free, and the store stops growing at " + ByteSizeFormat.format(limits.reserveBytes())
                             + consequence,
                     "enlarge the disk, or shorten the retention with \"xmpp store limits --retention DAYS\""));
         } else if (limits.totalBytes() > 0 && health.usedBytes() >= WARNING_SHARE * limits.totalBytes()) {
@@ -80,8 +80,8 @@ public final class StoreAlarms implements AlarmTracker.Source {
                     alarm(
                             Alarm.STORE_FULL,
                             node,
-                            "the store uses " + StoreSizes.format(health.usedBytes()) + " of its limit of "
-                                    + StoreSizes.format(limits.totalBytes()) + consequence,
+                            "the store uses " + ByteSizeFormat.format(health.usedBytes()) + " of its limit of "
+                                    + ByteSizeFormat.format(limits.totalBytes()) + consequence,
                             "raise the limit with \"xmpp store limits --total SIZE\", or shorten the retention with \"xmpp store limits --retention DAYS\""));
         }
         return alarms;

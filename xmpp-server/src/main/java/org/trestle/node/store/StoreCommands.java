@@ -6,16 +6,16 @@ import java.util.List;
 import java.util.Set;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.RecordHead;
+import org.trestle.cluster.api.StoreRecordSequenceHead;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.DiagnosedFunction;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.ServerFunction;
 import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.store.ArchiveName;
@@ -96,8 +96,8 @@ public final class StoreCommands implements Capability {
                         StoreCommands::rebuild));
     }
 
-    private List<MemberStore> survey() throws ConsoleException {
-        return Await.done(MemberStore.survey(cluster, store), SURVEY_TIMEOUT);
+    private List<MemberReplicaHealth> survey() throws ConsoleException {
+        return Await.done(MemberReplicaHealth.survey(cluster, store), SURVEY_TIMEOUT);
     }
 
     private StoreReport status(Request request) throws ConsoleException {
@@ -165,7 +165,7 @@ public final class StoreCommands implements Capability {
 
     private static long size(Request request, String option, long unchanged) throws ConsoleException {
         String text = request.option(option);
-        return text == null ? unchanged : StoreSizes.parse(option, text);
+        return text == null ? unchanged : ByteSizeFormat.parse(option, text);
     }
 
     Confirmation erase(Request request) throws ConsoleException {
@@ -199,7 +199,7 @@ public final class StoreCommands implements Capability {
     }
 
     private Confirmation verify(Request request) throws ConsoleException {
-        RecordHead head = store.head();
+        StoreRecordSequenceHead head = store.head();
         long end = head == null ? 0 : head.sequence();
         long records = 0;
         for (long position = 0; position < end; ) {
@@ -244,10 +244,10 @@ public final class StoreCommands implements Capability {
         if (store.head() == null) {
             return List.of();
         }
-        List<MemberStore> members = survey();
-        boolean anyComplete = members.stream().anyMatch(MemberStore::isComplete);
+        List<MemberReplicaHealth> members = survey();
+        boolean anyComplete = members.stream().anyMatch(MemberReplicaHealth::isComplete);
         List<Finding> findings = new ArrayList<>();
-        for (MemberStore member : members) {
+        for (MemberReplicaHealth member : members) {
             StoreHealth health = member.health();
             if (health == null) {
                 continue;
@@ -265,7 +265,7 @@ public final class StoreCommands implements Capability {
         }
         List<String> silent = members.stream()
                 .filter(member -> member.health() == null)
-                .map(MemberStore::name)
+                .map(MemberReplicaHealth::name)
                 .toList();
         if (!silent.isEmpty()) {
             findings.add(Finding.silentNodes(silent));
@@ -279,7 +279,7 @@ public final class StoreCommands implements Capability {
     }
 
     @Override
-    public Set<ServerFunction> diagnosedFunctions() {
+    public Set<DiagnosedFunction> diagnosedFunctions() {
         return Set.of();
     }
 }

@@ -1,8 +1,8 @@
 package org.trestle.node.store;
 
 import java.util.List;
-import org.trestle.node.console.Fields;
-import org.trestle.node.console.Schema;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.store.replica.StoreHealth;
 import org.trestle.store.replica.StoreLimits;
 import org.trestle.store.sqlite.StoreTotals;
@@ -14,83 +14,89 @@ import org.trestle.store.sqlite.StoreTotals;
  * @param available whether all members have a store
  * @param admits whether a majority of the members has space for new data
  */
-record StoreReport(boolean available, boolean admits, List<MemberStore> members) {
-    private static final Fields<MemberStore> MEMBER = Fields.<MemberStore>of()
-            .with("name", Schema.TEXT, MemberStore::name)
-            .with("state", Schema.TEXT, MemberStore::state)
+record StoreReport(boolean available, boolean admits, List<MemberReplicaHealth> members) {
+    private static final OutputFields<MemberReplicaHealth> MEMBER = OutputFields.<MemberReplicaHealth>of()
+            .with("name", OutputSchema.TEXT, MemberReplicaHealth::name)
+            .with("state", OutputSchema.TEXT, MemberReplicaHealth::state)
             .optional(
                     "missingOperations",
-                    Schema.NUMBER,
+                    OutputSchema.NUMBER,
                     member -> member.health() == null ? null : member.health().missing())
             .optional(
                     "usedBytes",
-                    Schema.NUMBER,
+                    OutputSchema.NUMBER,
                     member -> member.health() == null ? null : member.health().usedBytes())
             .optional(
                     "freeBytes",
-                    Schema.NUMBER,
+                    OutputSchema.NUMBER,
                     member -> member.health() == null ? null : member.health().freeBytes())
             .optional(
                     "problem",
-                    Schema.TEXT,
+                    OutputSchema.TEXT,
                     member -> member.health() == null ? null : member.health().problem());
 
-    static final Fields<StoreReport> FIELDS = Fields.<StoreReport>of()
-            .with("available", Schema.FLAG, StoreReport::available)
-            .with("acceptsData", Schema.FLAG, report -> report.available && report.admits)
-            .with("Store", "summary", Schema.TEXT, StoreReport::summary)
+    static final OutputFields<StoreReport> FIELDS = OutputFields.<StoreReport>of()
+            .with("available", OutputSchema.FLAG, StoreReport::available)
+            .with("acceptsData", OutputSchema.FLAG, report -> report.available && report.admits)
+            .with("Store", "summary", OutputSchema.TEXT, StoreReport::summary)
             .with(
                     "Copies",
                     "copies",
-                    Schema.column(Schema.TEXT),
+                    OutputSchema.column(OutputSchema.TEXT),
                     report -> report.members.stream().map(StoreReport::line).toList())
-            .with("nodes", Schema.list(MEMBER), StoreReport::members);
+            .with("nodes", OutputSchema.list(MEMBER), StoreReport::members);
 
-    static final Fields<StoreTotals> TOTALS = Fields.<StoreTotals>of()
-            .with("Archives", "archives", Schema.NUMBER, StoreTotals::archives)
-            .with("Archived messages", "archivedMessages", Schema.NUMBER, StoreTotals::archiveRecords)
+    static final OutputFields<StoreTotals> TOTALS = OutputFields.<StoreTotals>of()
+            .with("Archives", "archives", OutputSchema.NUMBER, StoreTotals::archives)
+            .with("Archived messages", "archivedMessages", OutputSchema.NUMBER, StoreTotals::archiveRecords)
             .with(
                     "Size of the archives",
                     "archiveSize",
-                    Schema.TEXT,
-                    totals -> StoreSizes.format(totals.archiveBytes()))
-            .with("archiveBytes", Schema.NUMBER, StoreTotals::archiveBytes)
-            .with("Profile records", "profileRecords", Schema.NUMBER, StoreTotals::keyedRecords)
-            .with("Size of the profiles", "profileSize", Schema.TEXT, totals -> StoreSizes.format(totals.keyedBytes()))
-            .with("profileBytes", Schema.NUMBER, StoreTotals::keyedBytes);
+                    OutputSchema.TEXT,
+                    totals -> ByteSizeFormat.format(totals.archiveBytes()))
+            .with("archiveBytes", OutputSchema.NUMBER, StoreTotals::archiveBytes)
+            .with("Profile records", "profileRecords", OutputSchema.NUMBER, StoreTotals::keyedRecords)
+            .with(
+                    "Size of the profiles",
+                    "profileSize",
+                    OutputSchema.TEXT,
+                    totals -> ByteSizeFormat.format(totals.keyedBytes()))
+            .with("profileBytes", OutputSchema.NUMBER, StoreTotals::keyedBytes);
 
-    static final Fields<StoreLimits> LIMITS = Fields.<StoreLimits>of()
+    static final OutputFields<StoreLimits> LIMITS = OutputFields.<StoreLimits>of()
             .with(
                     "Retention",
                     "retention",
-                    Schema.TEXT,
+                    OutputSchema.TEXT,
                     limits -> limits.retentionDays() == 0
                             ? "unlimited"
                             : limits.retentionDays() + (limits.retentionDays() == 1 ? " day" : " days"))
-            .with("retentionDays", Schema.NUMBER, StoreLimits::retentionDays)
-            .with("One archive", "archive", Schema.TEXT, limits -> StoreSizes.format(limits.archiveBytes()))
-            .with("archiveBytes", Schema.NUMBER, StoreLimits::archiveBytes)
-            .with("One profile", "profile", Schema.TEXT, limits -> StoreSizes.format(limits.keyedBytes()))
-            .with("profileBytes", Schema.NUMBER, StoreLimits::keyedBytes)
+            .with("retentionDays", OutputSchema.NUMBER, StoreLimits::retentionDays)
+            .with("One archive", "archive", OutputSchema.TEXT, limits -> ByteSizeFormat.format(limits.archiveBytes()))
+            .with("archiveBytes", OutputSchema.NUMBER, StoreLimits::archiveBytes)
+            .with("One profile", "profile", OutputSchema.TEXT, limits -> ByteSizeFormat.format(limits.keyedBytes()))
+            .with("profileBytes", OutputSchema.NUMBER, StoreLimits::keyedBytes)
             .with(
                     "Whole store",
                     "total",
-                    Schema.TEXT,
-                    limits -> limits.totalBytes() == 0 ? "limited by the disk" : StoreSizes.format(limits.totalBytes()))
-            .with("totalBytes", Schema.NUMBER, StoreLimits::totalBytes)
-            .with("Disk reserve", "reserve", Schema.TEXT, limits -> StoreSizes.format(limits.reserveBytes()))
-            .with("reserveBytes", Schema.NUMBER, StoreLimits::reserveBytes);
+                    OutputSchema.TEXT,
+                    limits -> limits.totalBytes() == 0
+                            ? "limited by the disk"
+                            : ByteSizeFormat.format(limits.totalBytes()))
+            .with("totalBytes", OutputSchema.NUMBER, StoreLimits::totalBytes)
+            .with("Disk reserve", "reserve", OutputSchema.TEXT, limits -> ByteSizeFormat.format(limits.reserveBytes()))
+            .with("reserveBytes", OutputSchema.NUMBER, StoreLimits::reserveBytes);
 
     private String summary() {
         if (!available) {
             return "not in use until all members run this version";
         }
-        long complete = members.stream().filter(MemberStore::isComplete).count();
+        long complete = members.stream().filter(MemberReplicaHealth::isComplete).count();
         return (admits ? "accepts data; " : "refuses new data, because too few members have free space; ") + complete
                 + " of " + members.size() + " copies complete";
     }
 
-    private static String line(MemberStore member) {
+    private static String line(MemberReplicaHealth member) {
         StoreHealth health = member.health();
         if (health == null) {
             return member.name() + ": " + member.state();
@@ -98,7 +104,10 @@ record StoreReport(boolean available, boolean admits, List<MemberStore> members)
         String detail = health.missing() > 0
                 ? " (" + health.missing() + " operations to copy)"
                 : health.problem() == null ? "" : " (" + health.problem() + ")";
-        return member.name() + ": " + member.state() + detail + ", " + StoreSizes.format(health.usedBytes()) + " used"
-                + (health.freeBytes() == Long.MAX_VALUE ? "" : ", " + StoreSizes.format(health.freeBytes()) + " free");
+        return member.name() + ": " + member.state() + detail + ", " + ByteSizeFormat.format(health.usedBytes())
+                + " used"
+                + (health.freeBytes() == Long.MAX_VALUE
+                        ? ""
+                        : ", " + ByteSizeFormat.format(health.freeBytes()) + " free");
     }
 }

@@ -9,9 +9,9 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
 import org.trestle.node.console.TimeArgument;
 import org.trestle.node.diagnostics.log.LogBuffer;
 import org.trestle.node.diagnostics.log.LogLine;
@@ -30,21 +30,21 @@ final class LogViewCommands {
 
     private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
 
-    private static final Fields<LogLine> LINE = Fields.<LogLine>of()
-            .with("at", Schema.TEXT, LogLine::at)
-            .with("level", Schema.TEXT, LogLine::level)
-            .with("source", Schema.TEXT, LogLine::source)
-            .with("message", Schema.TEXT, LogLine::message);
+    private static final OutputFields<LogLine> LINE = OutputFields.<LogLine>of()
+            .with("at", OutputSchema.TEXT, LogLine::at)
+            .with("level", OutputSchema.TEXT, LogLine::level)
+            .with("source", OutputSchema.TEXT, LogLine::source)
+            .with("message", OutputSchema.TEXT, LogLine::message);
 
-    private static final Fields<List<LogLine>> LINES =
-            Fields.lines("lines", LINE, LogLine::toString, "no matching lines since this node started");
+    private static final OutputFields<List<LogLine>> LINES =
+            OutputFields.lines("lines", LINE, LogLine::toString, "no matching lines since this node started");
 
     /**
      * The output of {@code syslog follow}. Its text form is empty, because the lines have already been streamed to the
      * terminal.
      */
-    private static final Fields<List<LogLine>> FOLLOWED = Fields.<List<LogLine>>of()
-            .with("lines", Schema.list(LINE), all -> all)
+    private static final OutputFields<List<LogLine>> FOLLOWED = OutputFields.<List<LogLine>>of()
+            .with("lines", OutputSchema.list(LINE), all -> all)
             .withText(all -> "");
 
     private final LogBuffer buffer;

@@ -6,8 +6,8 @@ import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.diagnostics.alarms.AlarmTracker;
 import org.trestle.node.diagnostics.log.LogBuffer;
 import org.trestle.node.diagnostics.log.LogLine;
-import org.trestle.node.settings.SyslogState;
-import org.trestle.node.settings.SyslogState.Server;
+import org.trestle.node.settings.LocalSyslogSettings;
+import org.trestle.node.settings.LocalSyslogSettings.Server;
 
 /** Forwards each line of the node's log to the configured syslog servers. Thread-safe. */
 public final class Syslog implements AlarmTracker.Source, AutoCloseable {
@@ -27,7 +27,7 @@ public final class Syslog implements AlarmTracker.Source, AutoCloseable {
     }
 
     /** Sets the servers that receive subsequent lines. Calls must not overlap. */
-    void configure(SyslogState state) {
+    void configure(LocalSyslogSettings state) {
         List<Server> wanted = state.enabled() ? state.servers() : List.of();
         List<SyslogSender> before = senders;
         List<SyslogSender> now = new ArrayList<>();

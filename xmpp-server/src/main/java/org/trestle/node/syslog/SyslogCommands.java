@@ -10,18 +10,18 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.ErrorCategory;
-import org.trestle.net.ServerTrust;
+import org.trestle.net.RemoteServerTrustManager;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
-import org.trestle.node.settings.NodeStateManager;
-import org.trestle.node.settings.SyslogState;
-import org.trestle.node.settings.SyslogState.Server;
-import org.trestle.node.settings.SyslogState.Transport;
+import org.trestle.node.settings.LocalNodeSettingsManager;
+import org.trestle.node.settings.LocalSyslogSettings;
+import org.trestle.node.settings.LocalSyslogSettings.Server;
+import org.trestle.node.settings.LocalSyslogSettings.Transport;
 import org.trestle.node.shell.ConsoleException;
 
 /** The {@code syslog} commands, which configure log forwarding and show recent log lines. */
@@ -46,24 +46,27 @@ public final class SyslogCommands implements Capability {
         }
     }
 
-    private static final Fields<ServerStatus> SERVER = Fields.<ServerStatus>of()
-            .with("host", Schema.TEXT, shown -> shown.server().host())
-            .with("port", Schema.NUMBER, shown -> shown.server().port())
-            .with("transport", Schema.TEXT, shown -> shown.server().transport().label())
-            .with("sending", Schema.FLAG, shown -> shown.sender() != null)
-            .optional("trouble", Schema.TEXT, ServerStatus::failure)
+    private static final OutputFields<ServerStatus> SERVER = OutputFields.<ServerStatus>of()
+            .with("host", OutputSchema.TEXT, shown -> shown.server().host())
+            .with("port", OutputSchema.NUMBER, shown -> shown.server().port())
+            .with(
+                    "transport",
+                    OutputSchema.TEXT,
+                    shown -> shown.server().transport().label())
+            .with("sending", OutputSchema.FLAG, shown -> shown.sender() != null)
+            .optional("trouble", OutputSchema.TEXT, ServerStatus::failure)
             .optional(
                     "lost",
-                    Schema.NUMBER,
+                    OutputSchema.NUMBER,
                     shown -> shown.sender() == null ? null : shown.sender().lost());
 
-    private static final Fields<List<ServerStatus>> SERVERS = Fields.lines(
+    private static final OutputFields<List<ServerStatus>> SERVERS = OutputFields.lines(
             "servers", SERVER, ServerStatus::describe, "no syslog servers; add one with \"syslog server add <host>\"");
 
     private final Syslog syslog;
-    private final NodeStateManager changes;
+    private final LocalNodeSettingsManager changes;
 
-    public SyslogCommands(Syslog syslog, NodeStateManager changes) {
+    public SyslogCommands(Syslog syslog, LocalNodeSettingsManager changes) {
         this.syslog = syslog;
         this.changes = changes;
     }
@@ -144,7 +147,7 @@ public final class SyslogCommands implements Capability {
     private static String trust(byte[] file, String name) throws ConsoleException {
         String pem = new String(file, StandardCharsets.US_ASCII);
         try {
-            if (!ServerTrust.certificates(pem).isEmpty()) {
+            if (!RemoteServerTrustManager.certificates(pem).isEmpty()) {
                 return pem;
             }
         } catch (GeneralSecurityException unreadable) {
@@ -200,9 +203,9 @@ public final class SyslogCommands implements Capability {
                         : "this node's log is no longer sent to syslog servers");
     }
 
-    private void change(UnaryOperator<SyslogState> change) throws ConsoleException {
+    private void change(UnaryOperator<LocalSyslogSettings> change) throws ConsoleException {
         changes.runAndWait(() -> {
-            SyslogState after = change.apply(changes.current().syslog());
+            LocalSyslogSettings after = change.apply(changes.current().syslog());
             changes.saveAndApply(changes.current().withSyslog(after), () -> syslog.configure(after));
         });
     }

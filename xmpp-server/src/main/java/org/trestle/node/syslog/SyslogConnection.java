@@ -13,9 +13,9 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
-import org.trestle.net.ServerTrust;
-import org.trestle.node.settings.SyslogState.Server;
-import org.trestle.node.settings.SyslogState.Transport;
+import org.trestle.net.RemoteServerTrustManager;
+import org.trestle.node.settings.LocalSyslogSettings.Server;
+import org.trestle.node.settings.LocalSyslogSettings.Transport;
 
 /** A blocking connection to a syslog server. */
 interface SyslogConnection extends Closeable {
@@ -46,7 +46,7 @@ interface SyslogConnection extends Closeable {
     }
 
     private static SSLSocket secured(Socket plain, Server server) throws IOException {
-        SSLSocket socket = (SSLSocket) ServerTrust.context(server.trust(), TRUST_REMEDY)
+        SSLSocket socket = (SSLSocket) RemoteServerTrustManager.context(server.trust(), TRUST_REMEDY)
                 .getSocketFactory()
                 .createSocket(plain, server.host(), server.port(), true);
         SSLParameters parameters = socket.getSSLParameters();

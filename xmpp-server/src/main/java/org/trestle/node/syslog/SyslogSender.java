@@ -10,8 +10,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.api.Failures;
-import org.trestle.node.settings.SyslogState.Server;
+import org.trestle.cluster.api.FailureCauses;
+import org.trestle.node.settings.LocalSyslogSettings.Server;
 
 /**
  * Forwards log lines to one syslog server on a dedicated thread. Logging never blocks: lines that do not fit in the
@@ -93,7 +93,7 @@ final class SyslogSender implements AutoCloseable {
                 return;
             } catch (IOException failed) {
                 disconnect();
-                failure = Failures.describe(failed);
+                failure = FailureCauses.describe(failed);
             }
             if (closed.await(pause, TimeUnit.SECONDS)) {
                 return;

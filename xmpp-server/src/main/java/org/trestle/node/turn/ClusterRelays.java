@@ -169,7 +169,7 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
                 names.certificate(),
                 names.tlsHost(),
                 relay.load(),
-                DirectRoutePlanner.directHost(plan, clusterAddresses));
+                NatBypassRoutePlanner.directHost(plan, clusterAddresses));
     }
 
     private void poll() {
@@ -210,7 +210,7 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
         advertised = relayedPorts().stream().map(RelayedPorts::address).collect(Collectors.toUnmodifiableSet());
         NodeRelay running = ownRelay.get();
         if (running != null && ownAnnouncement != null) {
-            running.setRoutesToOthers(DirectRoutePlanner.toOthers(ownAnnouncement, relays));
+            running.setRoutesToOthers(NatBypassRoutePlanner.toOthers(ownAnnouncement, relays));
         }
         List<Service> before = services;
         Set<Integer> retiredBefore = retired;

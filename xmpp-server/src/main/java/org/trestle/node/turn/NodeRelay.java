@@ -19,7 +19,7 @@ import javax.net.ssl.KeyManager;
 import javax.net.ssl.SSLException;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.turn.credentials.CredentialSnapshot;
-import org.trestle.turn.credentials.SnapshotCredentials;
+import org.trestle.turn.credentials.SnapshotCredentialLookup;
 import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.journal.RelayUsage;
 import org.trestle.turn.net.NetCounters;
@@ -30,8 +30,8 @@ import org.trestle.turn.policy.PeerRules;
 import org.trestle.turn.policy.RelayedPorts;
 import org.trestle.turn.relay.AllocationView;
 import org.trestle.turn.relay.AlternateServers;
-import org.trestle.turn.relay.DirectRoute;
-import org.trestle.turn.relay.DirectRoutes;
+import org.trestle.turn.relay.NatBypassRoute;
+import org.trestle.turn.relay.NatBypassRoutes;
 import org.trestle.turn.relay.NonceSecret;
 import org.trestle.turn.relay.PortPool;
 import org.trestle.turn.relay.Relay;
@@ -47,7 +47,7 @@ public final class NodeRelay {
     private final PortPool ports;
     private final PeerRules peers;
     private volatile Placement placement;
-    private volatile List<DirectRoute> routesToOthers = List.of();
+    private volatile List<NatBypassRoute> routesToOthers = List.of();
 
     /**
      * The current addresses of the relay.
@@ -101,7 +101,7 @@ public final class NodeRelay {
                 limits.bytes()));
         PortPool ports =
                 new PortPool(config.relayPorts().first(), config.relayPorts().last(), new SecureRandom());
-        SnapshotCredentials credentials = new SnapshotCredentials(
+        SnapshotCredentialLookup credentials = new SnapshotCredentialLookup(
                 dependencies.credentialSnapshot(), dependencies.realm(), RelayClock.SYSTEM::epochMillis);
         NonceSecret nonces = new NonceSecret(new SecureRandom(), RelayClock.SYSTEM.nanos());
         RelaySettings settings = RelaySettingsFactory.settings(plan, dependencies.realm());
@@ -181,7 +181,7 @@ public final class NodeRelay {
     }
 
     /** Sets the routes on which this relay reaches the cluster's other relays without crossing a NAT. */
-    void setRoutesToOthers(List<DirectRoute> routes) {
+    void setRoutesToOthers(List<NatBypassRoute> routes) {
         if (!routes.equals(routesToOthers)) {
             routesToOthers = List.copyOf(routes);
             applyRoutes();
@@ -194,9 +194,9 @@ public final class NodeRelay {
      */
     private CompletionStage<Void> applyRoutes() {
         return server.onEachRelay(relay -> {
-            List<DirectRoute> routes = new ArrayList<>(DirectRoutePlanner.own(plan()));
+            List<NatBypassRoute> routes = new ArrayList<>(NatBypassRoutePlanner.own(plan()));
             routes.addAll(routesToOthers);
-            relay.setDirectRoutes(new DirectRoutes(routes));
+            relay.setDirectRoutes(new NatBypassRoutes(routes));
         });
     }
 

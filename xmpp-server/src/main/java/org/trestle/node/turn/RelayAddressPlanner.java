@@ -11,7 +11,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.trestle.node.settings.TurnState;
+import org.trestle.node.settings.LocalTurnSettings;
 import org.trestle.node.shell.ConsoleException;
 
 /** Determines which addresses of this host a relay uses. */
@@ -32,7 +32,7 @@ public final class RelayAddressPlanner {
      *     addresses
      */
     public static RelayPlan plan(
-            TurnConfig config, TurnState state, String defaultAddress, String preferred, Resolver resolver)
+            TurnConfig config, LocalTurnSettings state, String defaultAddress, String preferred, Resolver resolver)
             throws ConsoleException {
         List<String> specs = state.listen() != null ? state.listen() : config.listen();
         if (specs.isEmpty()) {

@@ -2,9 +2,9 @@ package org.trestle.node.turn;
 
 import java.util.List;
 import java.util.Set;
+import org.trestle.node.console.DiagnosedFunction;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.Finding.Layer;
-import org.trestle.node.console.ServerFunction;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.turn.ClusterRelayProber.ProbeReport;
 import org.trestle.node.turn.ClusterRelays.KnownRelay;
@@ -17,7 +17,7 @@ import org.trestle.turn.probe.RelayProbeResult.Outcome;
  * Blocking.
  */
 final class RelayDiagnostics {
-    private static final Set<ServerFunction> MEDIA = Set.of(ServerFunction.MEDIA);
+    private static final Set<DiagnosedFunction> MEDIA = Set.of(DiagnosedFunction.MEDIA);
 
     private final TurnControl turn;
     private final boolean hasEdges;

@@ -16,7 +16,7 @@ import org.trestle.node.config.NodeConfig;
 import org.trestle.node.console.Await;
 import org.trestle.node.ports.ListenAddresses;
 import org.trestle.node.ports.PortCheck;
-import org.trestle.node.settings.TurnState;
+import org.trestle.node.settings.LocalTurnSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.relay.AlternateServers;
@@ -38,7 +38,7 @@ public final class RelayLauncher {
         this.journal = journal;
     }
 
-    RelayPlan plan(TurnState now) throws ConsoleException {
+    RelayPlan plan(LocalTurnSettings now) throws ConsoleException {
         NodeConfig.Listen listen = dependencies.node().listen();
         RelayPlan plan = RelayAddressPlanner.plan(
                 dependencies.config(),
@@ -74,7 +74,7 @@ public final class RelayLauncher {
     }
 
     /** Starts a relay with the settings in {@code now}. */
-    NodeRelay relay(TurnState now, String realm, AlternateServers alternates) throws ConsoleException {
+    NodeRelay relay(LocalTurnSettings now, String realm, AlternateServers alternates) throws ConsoleException {
         RelayPlan plan = plan(now);
         check(plan, null);
         CompletionStage<NodeRelay> starting = NodeRelay.start(
@@ -103,7 +103,7 @@ public final class RelayLauncher {
      * Moves a running relay to the addresses in {@code now}, and returns the number of allocations that ended as a
      * result.
      */
-    int move(NodeRelay running, TurnState now) throws ConsoleException {
+    int move(NodeRelay running, LocalTurnSettings now) throws ConsoleException {
         RelayPlan plan = plan(now);
         check(plan, running.plan());
         return await(running.move(plan));

@@ -13,7 +13,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.node.settings.TurnState;
+import org.trestle.node.settings.LocalTurnSettings;
 import org.trestle.node.shell.ConsoleException;
 
 /** Starts, stops and moves this node's relay. Changes run one at a time on threads that may block. */
@@ -35,7 +35,7 @@ final class RelayLifecycle {
         thread.setDaemon(true);
         return thread;
     });
-    private volatile TurnState state;
+    private volatile LocalTurnSettings state;
     private volatile @Nullable NodeRelay relay;
     private volatile @Nullable String failure;
     private final AtomicInteger ended = new AtomicInteger();
@@ -46,7 +46,7 @@ final class RelayLifecycle {
             RelayLauncher launcher,
             TurnIdentity identity,
             Supplier<String> realm,
-            TurnState state) {
+            LocalTurnSettings state) {
         this.dependencies = dependencies;
         this.config = dependencies.config();
         this.launcher = launcher;
@@ -101,7 +101,7 @@ final class RelayLifecycle {
     }
 
     /** Returns the desired settings. */
-    TurnState state() {
+    LocalTurnSettings state() {
         return state;
     }
 
@@ -113,7 +113,7 @@ final class RelayLifecycle {
         return enabled(state);
     }
 
-    private boolean enabled(TurnState now) {
+    private boolean enabled(LocalTurnSettings now) {
         return now.enabled() == null ? config.enabled() : now.enabled();
     }
 
@@ -132,12 +132,12 @@ final class RelayLifecycle {
     }
 
     /** Applies the settings in {@code after}. If that fails, the previous settings remain in effect. */
-    void change(TurnState after) throws ConsoleException {
+    void change(LocalTurnSettings after) throws ConsoleException {
         withLock(() -> changeTo(after));
     }
 
-    private void changeTo(TurnState after) throws ConsoleException {
-        TurnState before = state;
+    private void changeTo(LocalTurnSettings after) throws ConsoleException {
+        LocalTurnSettings before = state;
         if (!Objects.equals(after.certificate(), before.certificate())) {
             identity.load(after);
         }
@@ -158,7 +158,7 @@ final class RelayLifecycle {
         }
     }
 
-    private void move(TurnState after) throws ConsoleException {
+    private void move(LocalTurnSettings after) throws ConsoleException {
         NodeRelay running = relay;
         if (running == null) {
             launcher.plan(after);
@@ -174,7 +174,7 @@ final class RelayLifecycle {
      * restart also fails, that exception is added to {@code refused} as suppressed, so the operator still sees the
      * original error.
      */
-    private void rollBack(TurnState before, ConsoleException refused) {
+    private void rollBack(LocalTurnSettings before, ConsoleException refused) {
         if (!enabled(before)) {
             return;
         }
@@ -202,7 +202,7 @@ final class RelayLifecycle {
         }
     }
 
-    private void start(TurnState now) throws ConsoleException {
+    private void start(LocalTurnSettings now) throws ConsoleException {
         if (relay != null) {
             return;
         }

@@ -38,7 +38,7 @@ final class RevocationStore {
     Map<String, Revocation> all() {
         Map<String, Revocation> all = new HashMap<>();
         for (Row row : tables.rows(TABLE)) {
-            Revocation revocation = TurnRows.revocation(row);
+            Revocation revocation = TurnRowCodec.revocation(row);
             if (revocation != null) {
                 all.put(row.key(), revocation);
             }
@@ -57,7 +57,7 @@ final class RevocationStore {
     void add(Change.Builder change, String name, Collection<SharedKey> keys) {
         long generation = count(change, 1);
         int newest = keys.stream().mapToInt(SharedKey::epoch).max().orElse(0);
-        change.put(TABLE, name, TurnRows.encode(new Revocation(generation, newest)));
+        change.put(TABLE, name, TurnRowCodec.encode(new Revocation(generation, newest)));
     }
 
     /**
@@ -70,8 +70,8 @@ final class RevocationStore {
 
     private long count(Change.Builder change, int more) {
         Row before = tables.get(COUNTER, LAST);
-        long count = TurnRows.number(before) + more;
-        change.put(COUNTER, LAST, TurnRows.encode(count), before == null ? Change.ABSENT : before.version());
+        long count = TurnRowCodec.number(before) + more;
+        change.put(COUNTER, LAST, TurnRowCodec.encode(count), before == null ? Change.ABSENT : before.version());
         return count;
     }
 
@@ -87,7 +87,7 @@ final class RevocationStore {
                 .orElse(0);
         int dropped = 0;
         for (Row row : tables.rows(TABLE)) {
-            Revocation revocation = row.key().equals(kept) ? null : TurnRows.revocation(row);
+            Revocation revocation = row.key().equals(kept) ? null : TurnRowCodec.revocation(row);
             if (revocation != null && revocation.upToEpoch() < oldest && dropped++ < MAX_DELETES_PER_CHANGE) {
                 change.delete(TABLE, row.key(), row.version());
             }

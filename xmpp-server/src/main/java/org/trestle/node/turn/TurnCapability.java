@@ -9,8 +9,8 @@ import org.trestle.node.console.Capability;
 import org.trestle.node.console.CheckResult;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.DiagnosedFunction;
 import org.trestle.node.console.Finding;
-import org.trestle.node.console.ServerFunction;
 import org.trestle.node.pki.IdentityLoader;
 import org.trestle.node.shell.ConsoleException;
 
@@ -67,8 +67,8 @@ public final class TurnCapability implements Capability {
     }
 
     @Override
-    public Set<ServerFunction> diagnosedFunctions() {
-        return Set.of(ServerFunction.MEDIA);
+    public Set<DiagnosedFunction> diagnosedFunctions() {
+        return Set.of(DiagnosedFunction.MEDIA);
     }
 
     @Override

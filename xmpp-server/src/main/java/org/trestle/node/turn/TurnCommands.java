@@ -10,10 +10,10 @@ import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
 import org.trestle.node.console.TimeArgument;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.turn.ClusterRelayProber.ProbeReport;
@@ -33,32 +33,36 @@ public final class TurnCommands {
     private static final String NOW = "--now";
     private static final String WAIT = "--wait";
 
-    private static final Fields<KnownRelay> RELAY = Fields.<KnownRelay>of()
-            .with("Node", "node", Schema.TEXT, KnownRelay::name)
-            .with("Address", "address", Schema.TEXT, known -> known.relay().host())
-            .with("Port", "port", Schema.NUMBER, known -> known.relay().port())
+    private static final OutputFields<KnownRelay> RELAY = OutputFields.<KnownRelay>of()
+            .with("Node", "node", OutputSchema.TEXT, KnownRelay::name)
+            .with(
+                    "Address",
+                    "address",
+                    OutputSchema.TEXT,
+                    known -> known.relay().host())
+            .with("Port", "port", OutputSchema.NUMBER, known -> known.relay().port())
             .with(
                     "TLS port",
                     "tlsPort",
-                    Schema.NUMBER,
+                    OutputSchema.NUMBER,
                     known -> port(known.relay().tlsPort()))
             .optional(
                     "Shared port",
                     "sharedPort",
-                    Schema.NUMBER,
+                    OutputSchema.NUMBER,
                     known -> port(known.relay().sharedPort()))
             .optional(
                     "TLS name",
                     "tlsName",
-                    Schema.TEXT,
+                    OutputSchema.TEXT,
                     known -> known.relay().tlsHost().isEmpty()
                             ? null
                             : known.relay().tlsHost())
-            .with("Load", "load", Schema.TEXT, known -> known.relay().load() + " %")
-            .with("STATUS", "status", Schema.TEXT, TurnCommands::condition);
+            .with("Load", "load", OutputSchema.TEXT, known -> known.relay().load() + " %")
+            .with("STATUS", "status", OutputSchema.TEXT, TurnCommands::condition);
 
-    private static final Fields<List<KnownRelay>> RELAYS =
-            Fields.blocks("relays", RELAY, "no node runs a relay; start one with \"turn enable\"");
+    private static final OutputFields<List<KnownRelay>> RELAYS =
+            OutputFields.blocks("relays", RELAY, "no node runs a relay; start one with \"turn enable\"");
 
     private final Cluster cluster;
     private final TurnControl turn;

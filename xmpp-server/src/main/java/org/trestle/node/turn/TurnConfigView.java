@@ -1,20 +1,20 @@
 package org.trestle.node.turn;
 
 import org.jspecify.annotations.Nullable;
-import org.trestle.node.console.Fields;
-import org.trestle.node.console.Schema;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.turn.TurnControl.RelayStatus;
 import org.trestle.turn.credentials.CredentialSnapshot;
 import org.trestle.turn.credentials.StaticUser;
 
 /** The output of the {@code turn} command: the configuration of this node's relay. */
 record TurnConfigView(boolean enabled, String realm, CredentialSnapshot credentials, RelayStatus now) {
-    static final Fields<TurnConfigView> FIELDS = Fields.<TurnConfigView>of()
-            .with("Enabled", "enabled", Schema.FLAG, TurnConfigView::enabled)
+    static final OutputFields<TurnConfigView> FIELDS = OutputFields.<TurnConfigView>of()
+            .with("Enabled", "enabled", OutputSchema.FLAG, TurnConfigView::enabled)
             .with(
                     "Username",
                     "users",
-                    Schema.list(Schema.TEXT),
+                    OutputSchema.list(OutputSchema.TEXT),
                     turn -> turn.credentials().users().values().stream()
                             .map(StaticUser::name)
                             .sorted()
@@ -22,45 +22,53 @@ record TurnConfigView(boolean enabled, String realm, CredentialSnapshot credenti
             .with(
                     "Password",
                     "password",
-                    Schema.TEXT,
+                    OutputSchema.TEXT,
                     turn -> turn.credentials().users().isEmpty() ? null : "hidden")
-            .with("Short term credentials", "shortTermCredentials", Schema.TEXT, TurnConfigView::shortTerm)
-            .with("Shared secret", "epoch", Schema.TEXT, TurnConfigView::epoch)
-            .with("Realm", "realm", Schema.TEXT, TurnConfigView::realm)
-            .with("Public IP", "publicIp", Schema.TEXT, turn -> turn.now().publicAddress())
-            .with("High Capacity Mode", "highCapacityMode", Schema.TEXT, turn -> "enabled")
+            .with("Short term credentials", "shortTermCredentials", OutputSchema.TEXT, TurnConfigView::shortTerm)
+            .with("Shared secret", "epoch", OutputSchema.TEXT, TurnConfigView::epoch)
+            .with("Realm", "realm", OutputSchema.TEXT, TurnConfigView::realm)
+            .with("Public IP", "publicIp", OutputSchema.TEXT, turn -> turn.now().publicAddress())
+            .with("High Capacity Mode", "highCapacityMode", OutputSchema.TEXT, turn -> "enabled")
             .with(
                     "Relay address",
                     "relayAddress",
-                    Schema.TEXT,
+                    OutputSchema.TEXT,
                     turn -> turn.now().relayAddress())
-            .with("Relay ports", "relayPorts", Schema.TEXT, turn -> turn.now().relayPorts())
-            .with("Port", "port", Schema.NUMBER, turn -> turn.now().port())
+            .with(
+                    "Relay ports",
+                    "relayPorts",
+                    OutputSchema.TEXT,
+                    turn -> turn.now().relayPorts())
+            .with("Port", "port", OutputSchema.NUMBER, turn -> turn.now().port())
             .with(
                     "TLS port",
                     "tlsPort",
-                    Schema.NUMBER,
+                    OutputSchema.NUMBER,
                     turn -> TurnCommands.port(turn.now().tlsPort()))
             .optional(
                     "Shared port",
                     "sharedPort",
-                    Schema.NUMBER,
+                    OutputSchema.NUMBER,
                     turn -> TurnCommands.port(turn.now().sharedPort()))
             .with(
                     "TLS name",
                     "tlsName",
-                    Schema.TEXT,
+                    OutputSchema.TEXT,
                     turn -> turn.now().tlsName().isEmpty() ? null : turn.now().tlsName())
-            .optional("TLS advice", "tlsAdvice", Schema.TEXT, turn -> TlsNameAdvice.advice(turn.now()))
-            .with("TLS cert", "certificate", Schema.TEXT, turn -> turn.now().certificateFile())
-            .with("TLS key", "key", Schema.TEXT, turn -> turn.now().keyFile())
-            .with("TLS bundle", "bundle", Schema.TEXT, turn -> turn.now().bundleFile())
+            .optional("TLS advice", "tlsAdvice", OutputSchema.TEXT, turn -> TlsNameAdvice.advice(turn.now()))
+            .with(
+                    "TLS cert",
+                    "certificate",
+                    OutputSchema.TEXT,
+                    turn -> turn.now().certificateFile())
+            .with("TLS key", "key", OutputSchema.TEXT, turn -> turn.now().keyFile())
+            .with("TLS bundle", "bundle", OutputSchema.TEXT, turn -> turn.now().bundleFile())
             .with(
                     "Listen interface",
                     "listen",
-                    Schema.column(Schema.TEXT),
+                    OutputSchema.column(OutputSchema.TEXT),
                     turn -> turn.now().listening())
-            .with("STATUS", "status", Schema.TEXT, turn -> turn.now().message());
+            .with("STATUS", "status", OutputSchema.TEXT, turn -> turn.now().message());
 
     private String shortTerm() {
         return credentials.newest() == null || !credentials.timeLimited() ? "disabled" : "enabled";

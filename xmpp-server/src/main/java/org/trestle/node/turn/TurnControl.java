@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.node.settings.TurnState;
+import org.trestle.node.settings.LocalTurnSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.journal.RelayUsage;
@@ -25,10 +25,10 @@ public interface TurnControl {
     boolean enabled();
 
     /** Returns the settings that apply only to this node's relay. */
-    TurnState state();
+    LocalTurnSettings state();
 
     /** Saves and applies new settings, which may start the relay, move it or change its certificate. */
-    void change(TurnState after) throws ConsoleException;
+    void change(LocalTurnSettings after) throws ConsoleException;
 
     /** Returns the cluster-wide TURN settings. */
     TurnTables shared();

@@ -11,10 +11,10 @@ import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.console.EnableArgument;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
 import org.trestle.node.console.TimeArgument;
 import org.trestle.node.console.Usage;
 import org.trestle.node.shell.ConsoleException;
@@ -47,11 +47,19 @@ public final class TurnCredentialCommands {
 
     private record IssuedWithRealm(IssuedCredentials issued, String realm) {}
 
-    private static final Fields<IssuedWithRealm> ISSUED = Fields.<IssuedWithRealm>of()
-            .with("Username", "username", Schema.TEXT, here -> here.issued().username())
-            .with("Password", "password", Schema.TEXT, here -> here.issued().password())
-            .with("Realm", "realm", Schema.TEXT, IssuedWithRealm::realm)
-            .with("Expires", "expires", Schema.TEXT, here -> here.issued().expires());
+    private static final OutputFields<IssuedWithRealm> ISSUED = OutputFields.<IssuedWithRealm>of()
+            .with(
+                    "Username",
+                    "username",
+                    OutputSchema.TEXT,
+                    here -> here.issued().username())
+            .with(
+                    "Password",
+                    "password",
+                    OutputSchema.TEXT,
+                    here -> here.issued().password())
+            .with("Realm", "realm", OutputSchema.TEXT, IssuedWithRealm::realm)
+            .with("Expires", "expires", OutputSchema.TEXT, here -> here.issued().expires());
 
     private final Cluster cluster;
     private final TurnControl turn;

@@ -8,8 +8,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.trestle.node.console.Fields;
-import org.trestle.node.console.Schema;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.turn.credentials.CredentialSnapshot;
 import org.trestle.turn.credentials.Revocation;
 import org.trestle.turn.credentials.SharedKey;
@@ -27,29 +27,39 @@ record TurnCredentialsView(CredentialSnapshot credentials, String realm, Duratio
         }
     }
 
-    private static final Fields<Item<StaticUser>> USER = Fields.<Item<StaticUser>>of()
-            .with("name", Schema.TEXT, one -> one.value().name())
-            .optional("password", Schema.TEXT, one -> one.secret(StaticUser::password));
+    private static final OutputFields<Item<StaticUser>> USER = OutputFields.<Item<StaticUser>>of()
+            .with("name", OutputSchema.TEXT, one -> one.value().name())
+            .optional("password", OutputSchema.TEXT, one -> one.secret(StaticUser::password));
 
-    private static final Fields<Item<SharedKey>> KEY = Fields.<Item<SharedKey>>of()
-            .with("epoch", Schema.NUMBER, one -> one.value().epoch())
-            .with("valid", Schema.FLAG, one -> one.value().valid())
-            .with("made", Schema.TEXT, one -> one.value().created())
-            .optional("secret", Schema.TEXT, one -> one.secret(SharedKey::secret));
+    private static final OutputFields<Item<SharedKey>> KEY = OutputFields.<Item<SharedKey>>of()
+            .with("epoch", OutputSchema.NUMBER, one -> one.value().epoch())
+            .with("valid", OutputSchema.FLAG, one -> one.value().valid())
+            .with("made", OutputSchema.TEXT, one -> one.value().created())
+            .optional("secret", OutputSchema.TEXT, one -> one.secret(SharedKey::secret));
 
-    private static final Fields<Map.Entry<String, Revocation>> REVOKED = Fields.<Map.Entry<String, Revocation>>of()
-            .with("name", Schema.TEXT, Map.Entry::getKey)
-            .with("generation", Schema.NUMBER, revoked -> revoked.getValue().generation())
-            .with("upToEpoch", Schema.NUMBER, revoked -> revoked.getValue().upToEpoch());
+    private static final OutputFields<Map.Entry<String, Revocation>> REVOKED =
+            OutputFields.<Map.Entry<String, Revocation>>of()
+                    .with("name", OutputSchema.TEXT, Map.Entry::getKey)
+                    .with(
+                            "generation",
+                            OutputSchema.NUMBER,
+                            revoked -> revoked.getValue().generation())
+                    .with(
+                            "upToEpoch",
+                            OutputSchema.NUMBER,
+                            revoked -> revoked.getValue().upToEpoch());
 
-    static final Fields<TurnCredentialsView> FIELDS = Fields.<TurnCredentialsView>of()
-            .with("realm", Schema.TEXT, TurnCredentialsView::realm)
-            .with("lifetimeSeconds", Schema.NUMBER, all -> all.lifetime().toSeconds())
-            .with("users", Schema.list(USER), all -> all.each(all.users()))
-            .with("keys", Schema.list(KEY), all -> all.each(all.credentials().keys()))
+    static final OutputFields<TurnCredentialsView> FIELDS = OutputFields.<TurnCredentialsView>of()
+            .with("realm", OutputSchema.TEXT, TurnCredentialsView::realm)
+            .with("lifetimeSeconds", OutputSchema.NUMBER, all -> all.lifetime().toSeconds())
+            .with("users", OutputSchema.list(USER), all -> all.each(all.users()))
+            .with(
+                    "keys",
+                    OutputSchema.list(KEY),
+                    all -> all.each(all.credentials().keys()))
             .with(
                     "revoked",
-                    Schema.list(REVOKED),
+                    OutputSchema.list(REVOKED),
                     all -> new TreeMap<>(all.credentials().revoked()).entrySet())
             .withText(TurnCredentialsView::text);
 

@@ -12,16 +12,16 @@ import javax.net.ssl.KeyManager;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.net.HostNames;
 import org.trestle.net.ServerIdentity;
-import org.trestle.net.ServerKeys;
+import org.trestle.net.SniKeyManager;
+import org.trestle.net.SubjectAltNames;
 import org.trestle.node.pki.CertificateExpiryTracker;
 import org.trestle.node.pki.CertificateProblem;
 import org.trestle.node.pki.CertificateValidator;
 import org.trestle.node.pki.IdentitySource;
 import org.trestle.node.pki.PkiException;
-import org.trestle.node.settings.NodeState;
-import org.trestle.node.settings.TurnState;
+import org.trestle.node.settings.LocalNodeSettings;
+import org.trestle.node.settings.LocalTurnSettings;
 import org.trestle.node.shell.ConsoleException;
 
 /**
@@ -40,9 +40,9 @@ public final class TurnIdentity {
     private final IdentitySource source;
     private final Supplier<ServerIdentity> fallback;
     private final Supplier<Instant> clock;
-    private final ServerKeys keys;
+    private final SniKeyManager keys;
 
-    TurnIdentity(TurnService.Dependencies dependencies, TurnState state) throws PkiException {
+    TurnIdentity(TurnService.Dependencies dependencies, LocalTurnSettings state) throws PkiException {
         this.fallback = dependencies.fallback();
         this.clock = dependencies.timers()::now;
         this.source = new IdentitySource(new IdentitySource.Dependencies(
@@ -53,14 +53,14 @@ public final class TurnIdentity {
                 fallback::get,
                 CertificateValidator.of(dependencies.node()),
                 clock));
-        this.keys = new ServerKeys(source.read(state.certificate()));
+        this.keys = new SniKeyManager(source.read(state.certificate()));
     }
 
     /**
      * Activates the certificate that {@code state} names from the next handshake on. Fails if the key and certificate
      * do not match.
      */
-    void load(TurnState state) throws ConsoleException {
+    void load(LocalTurnSettings state) throws ConsoleException {
         try {
             activate(source.read(state.certificate()));
         } catch (PkiException unusable) {
@@ -72,12 +72,12 @@ public final class TurnIdentity {
      * Reinstalls the relay's certificate if the files from which the operator installed it have changed. Returns null
      * if they are unchanged or unusable.
      */
-    NodeState.@Nullable Certificate installRenewed(TurnState state) {
+    LocalNodeSettings.@Nullable Certificate installRenewed(LocalTurnSettings state) {
         return source.installRenewed(state.certificate(), now(), null);
     }
 
     /** Reloads the files, which may have been renewed. An unusable certificate never replaces a usable one. */
-    void renew(TurnState state) {
+    void renew(LocalTurnSettings state) {
         activate(source.renew(state.certificate(), now(), null));
     }
 
@@ -117,7 +117,7 @@ public final class TurnIdentity {
 
     /** Returns all names in the certificate. */
     List<String> names() {
-        return HostNames.of(now().certificate());
+        return SubjectAltNames.of(now().certificate());
     }
 
     /** Returns the identity that is currently in use. */

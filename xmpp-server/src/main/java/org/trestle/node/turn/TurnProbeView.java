@@ -3,26 +3,29 @@ package org.trestle.node.turn;
 import java.util.List;
 import java.util.stream.Collectors;
 import org.trestle.node.console.CheckOutcome;
-import org.trestle.node.console.Fields;
-import org.trestle.node.console.Schema;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.turn.ClusterRelayProber.ProbeReport;
 import org.trestle.turn.probe.RelayProbeResult.Outcome;
 
 /** Formats the output of {@code turn probe}. The command fails if any probe did not return, or if none could be sent. */
 final class TurnProbeView {
-    private static final Fields<ProbeReport> PROBE = Fields.<ProbeReport>of()
-            .with("from", Schema.TEXT, ProbeReport::from)
-            .with("to", Schema.TEXT, ProbeReport::to)
-            .with("transport", Schema.TEXT, ProbeReport::transport)
-            .with("outcome", Schema.TEXT, probed -> probed.verdict().outcome())
-            .with("code", Schema.NUMBER, probed -> probed.verdict().code())
-            .with("roundTripMillis", Schema.NUMBER, probed -> probed.verdict().roundTripMillis())
-            .with("words", Schema.TEXT, probed -> probed.verdict().message());
+    private static final OutputFields<ProbeReport> PROBE = OutputFields.<ProbeReport>of()
+            .with("from", OutputSchema.TEXT, ProbeReport::from)
+            .with("to", OutputSchema.TEXT, ProbeReport::to)
+            .with("transport", OutputSchema.TEXT, ProbeReport::transport)
+            .with("outcome", OutputSchema.TEXT, probed -> probed.verdict().outcome())
+            .with("code", OutputSchema.NUMBER, probed -> probed.verdict().code())
+            .with(
+                    "roundTripMillis",
+                    OutputSchema.NUMBER,
+                    probed -> probed.verdict().roundTripMillis())
+            .with("words", OutputSchema.TEXT, probed -> probed.verdict().message());
 
-    static final Fields<List<ProbeReport>> FIELDS = Fields.<List<ProbeReport>>of()
-            .with("success", Schema.FLAG, TurnProbeView::relayed)
-            .with("result", Schema.TEXT, probes -> outcome(probes).jsonName())
-            .with("probes", Schema.list(PROBE), probes -> probes)
+    static final OutputFields<List<ProbeReport>> FIELDS = OutputFields.<List<ProbeReport>>of()
+            .with("success", OutputSchema.FLAG, TurnProbeView::relayed)
+            .with("result", OutputSchema.TEXT, probes -> outcome(probes).jsonName())
+            .with("probes", OutputSchema.list(PROBE), probes -> probes)
             .withText(probes -> probes.isEmpty()
                     ? CheckOutcome.NOT_VERIFIED.prefix()
                             + "no relay offers this transport; \"turn tls <port>\" enables TLS\n"

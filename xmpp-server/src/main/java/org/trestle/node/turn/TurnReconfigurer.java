@@ -2,7 +2,7 @@ package org.trestle.node.turn;
 
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
-import org.trestle.node.settings.TurnState;
+import org.trestle.node.settings.LocalTurnSettings;
 import org.trestle.node.shell.ConsoleException;
 
 /** Applies changes to the settings of this node's relay. */
@@ -16,7 +16,7 @@ final class TurnReconfigurer {
     }
 
     /** Returns the current settings. */
-    TurnState now() {
+    LocalTurnSettings now() {
         return turn.state();
     }
 
@@ -24,7 +24,7 @@ final class TurnReconfigurer {
      * Reconfigures the relay while it keeps running. Returns a message about the allocations that nevertheless ended,
      * or an empty string if none did.
      */
-    String apply(TurnState after) throws ConsoleException {
+    String apply(LocalTurnSettings after) throws ConsoleException {
         if (after.equals(now()) && turn.status().running()) {
             return "";
         }

@@ -1,24 +1,24 @@
 package org.trestle.node.turn;
 
 import java.util.List;
-import org.trestle.node.console.Fields;
-import org.trestle.node.console.Schema;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.turn.RelayRefusalCollector.NodeRefusal;
 
 /** Formats the output of {@code turn refusals}. */
 final class TurnRefusalsView {
-    private static final Fields<NodeRefusal> REFUSAL = Fields.<NodeRefusal>of()
-            .with("cause", Schema.TEXT, refusal -> refusal.line().cause())
-            .with("code", Schema.NUMBER, NodeRefusal::code)
-            .with("address", Schema.TEXT, refusal -> refusal.line().address())
-            .optional("username", Schema.TEXT, refusal -> refusal.line().username())
-            .with("detail", Schema.TEXT, refusal -> refusal.line().detail())
-            .with("count", Schema.NUMBER, refusal -> refusal.line().count())
-            .with("first", Schema.TEXT, refusal -> refusal.line().first())
-            .with("last", Schema.TEXT, refusal -> refusal.line().last())
-            .with("node", Schema.TEXT, NodeRefusal::node);
+    private static final OutputFields<NodeRefusal> REFUSAL = OutputFields.<NodeRefusal>of()
+            .with("cause", OutputSchema.TEXT, refusal -> refusal.line().cause())
+            .with("code", OutputSchema.NUMBER, NodeRefusal::code)
+            .with("address", OutputSchema.TEXT, refusal -> refusal.line().address())
+            .optional("username", OutputSchema.TEXT, refusal -> refusal.line().username())
+            .with("detail", OutputSchema.TEXT, refusal -> refusal.line().detail())
+            .with("count", OutputSchema.NUMBER, refusal -> refusal.line().count())
+            .with("first", OutputSchema.TEXT, refusal -> refusal.line().first())
+            .with("last", OutputSchema.TEXT, refusal -> refusal.line().last())
+            .with("node", OutputSchema.TEXT, NodeRefusal::node);
 
-    static final Fields<List<NodeRefusal>> FIELDS = Fields.lines(
+    static final OutputFields<List<NodeRefusal>> FIELDS = OutputFields.lines(
             "refusals",
             REFUSAL,
             TurnRefusalsView::format,

@@ -20,9 +20,9 @@ import org.trestle.node.config.NodeConfig;
 import org.trestle.node.pki.CertificateProblem;
 import org.trestle.node.pki.PkiDirectory;
 import org.trestle.node.pki.PkiException;
-import org.trestle.node.settings.NodeState;
-import org.trestle.node.settings.NodeStateManager;
-import org.trestle.node.settings.TurnState;
+import org.trestle.node.settings.LocalNodeSettings;
+import org.trestle.node.settings.LocalNodeSettingsManager;
+import org.trestle.node.settings.LocalTurnSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.journal.RelayUsage;
@@ -67,14 +67,14 @@ public final class TurnService implements TurnControl {
             ClusterRelays relays,
             PkiDirectory files,
             Supplier<ServerIdentity> fallback,
-            NodeStateManager changes,
+            LocalNodeSettingsManager changes,
             RelayNameFinder.Resolver names,
             Timers timers) {}
 
     public TurnService(Dependencies dependencies) throws PkiException {
         this.dependencies = dependencies;
         this.config = dependencies.config();
-        TurnState state = dependencies.changes().current().turn();
+        LocalTurnSettings state = dependencies.changes().current().turn();
         this.identity = new TurnIdentity(dependencies, state);
         this.launcher = new RelayLauncher(dependencies, identity, journal);
         this.relay = new RelayLifecycle(dependencies, launcher, identity, this::realm, state);
@@ -92,7 +92,7 @@ public final class TurnService implements TurnControl {
                         relay::relay,
                         relay.draining()::isDraining,
                         this::names,
-                        DirectRoutePlanner.resolve(
+                        NatBypassRoutePlanner.resolve(
                                 dependencies.node().node().cluster().host()));
         nameFinder.begin();
     }
@@ -118,12 +118,12 @@ public final class TurnService implements TurnControl {
     }
 
     @Override
-    public TurnState state() {
+    public LocalTurnSettings state() {
         return dependencies.changes().current().turn();
     }
 
     @Override
-    public void change(TurnState after) throws ConsoleException {
+    public void change(LocalTurnSettings after) throws ConsoleException {
         dependencies.changes().runAndWait(() -> {
             if (!after.equals(state())) {
                 dependencies
@@ -160,10 +160,10 @@ public final class TurnService implements TurnControl {
      * node's local settings.
      */
     public void renew() {
-        NodeState.Certificate newer = identity.installRenewed(state());
+        LocalNodeSettings.Certificate newer = identity.installRenewed(state());
         dependencies.changes().runMonitored("relay-certificate-renewal", () -> {
             if (newer != null) {
-                TurnState after = state().withCertificate(newer);
+                LocalTurnSettings after = state().withCertificate(newer);
                 dependencies
                         .changes()
                         .saveAndApply(dependencies.changes().current().withTurn(after), () -> relay.change(after));

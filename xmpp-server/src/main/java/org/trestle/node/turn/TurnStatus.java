@@ -3,8 +3,8 @@ package org.trestle.node.turn;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import org.trestle.node.console.Fields;
-import org.trestle.node.console.Schema;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.turn.TurnControl.RelayStatus;
 import org.trestle.turn.journal.RelayEventLogger.KeyUse;
 import org.trestle.turn.journal.RelayUsage;
@@ -17,31 +17,35 @@ record TurnStatus(RelayStatus relaying, RelayUsage usage, List<RefusalCount> ref
     /** The maximum number of users in the text output. The JSON output contains all users. */
     private static final int MAX_USERS_SHOWN = 20;
 
-    private static final Fields<TurnStatus> NUMBERS = Fields.<TurnStatus>of()
-            .with("STATUS", "status", Schema.TEXT, now -> now.relaying().message())
-            .with("Clients", "clients", Schema.NUMBER, now -> now.usage().clients())
-            .with("Relays over UDP", "relaysUdp", Schema.NUMBER, now -> now.over(Transport.UDP, Transport.DTLS))
-            .with("Relays over TCP", "relaysTcp", Schema.NUMBER, now -> now.over(Transport.TCP, Transport.TLS))
-            .with("Packets to peers", "packetsToPeers", Schema.NUMBER, of(Count.PACKETS_TO_PEER))
-            .with("Bytes to peers", "bytesToPeers", Schema.NUMBER, of(Count.BYTES_TO_PEER))
-            .with("Packets to clients", "packetsToClients", Schema.NUMBER, of(Count.PACKETS_TO_CLIENT))
-            .with("Bytes to clients", "bytesToClients", Schema.NUMBER, of(Count.BYTES_TO_CLIENT))
-            .optional("Stops at", "deadline", Schema.TEXT, now -> now.relaying().deadline());
+    private static final OutputFields<TurnStatus> NUMBERS = OutputFields.<TurnStatus>of()
+            .with("STATUS", "status", OutputSchema.TEXT, now -> now.relaying().message())
+            .with("Clients", "clients", OutputSchema.NUMBER, now -> now.usage().clients())
+            .with("Relays over UDP", "relaysUdp", OutputSchema.NUMBER, now -> now.over(Transport.UDP, Transport.DTLS))
+            .with("Relays over TCP", "relaysTcp", OutputSchema.NUMBER, now -> now.over(Transport.TCP, Transport.TLS))
+            .with("Packets to peers", "packetsToPeers", OutputSchema.NUMBER, of(Count.PACKETS_TO_PEER))
+            .with("Bytes to peers", "bytesToPeers", OutputSchema.NUMBER, of(Count.BYTES_TO_PEER))
+            .with("Packets to clients", "packetsToClients", OutputSchema.NUMBER, of(Count.PACKETS_TO_CLIENT))
+            .with("Bytes to clients", "bytesToClients", OutputSchema.NUMBER, of(Count.BYTES_TO_CLIENT))
+            .optional(
+                    "Stops at",
+                    "deadline",
+                    OutputSchema.TEXT,
+                    now -> now.relaying().deadline());
 
-    private static final Fields<RelayUsage.User> USER = Fields.<RelayUsage.User>of()
-            .with("allocations", Schema.NUMBER, RelayUsage.User::allocations)
-            .with("packetsToPeers", Schema.NUMBER, RelayUsage.User::packetsToPeer)
-            .with("bytesToPeers", Schema.NUMBER, RelayUsage.User::bytesToPeer)
-            .with("packetsToClients", Schema.NUMBER, RelayUsage.User::packetsToClient)
-            .with("bytesToClients", Schema.NUMBER, RelayUsage.User::bytesToClient);
+    private static final OutputFields<RelayUsage.User> USER = OutputFields.<RelayUsage.User>of()
+            .with("allocations", OutputSchema.NUMBER, RelayUsage.User::allocations)
+            .with("packetsToPeers", OutputSchema.NUMBER, RelayUsage.User::packetsToPeer)
+            .with("bytesToPeers", OutputSchema.NUMBER, RelayUsage.User::bytesToPeer)
+            .with("packetsToClients", OutputSchema.NUMBER, RelayUsage.User::packetsToClient)
+            .with("bytesToClients", OutputSchema.NUMBER, RelayUsage.User::bytesToClient);
 
-    static final Fields<TurnStatus> FIELDS = NUMBERS.with(
-                    "users", Schema.map(USER), now -> now.usage().users())
-            .with("refused", Schema.map(Schema.NUMBER), TurnStatus::refused)
-            .with("keys", Schema.map(Schema.NUMBER), TurnStatus::allocationsByKey)
+    static final OutputFields<TurnStatus> FIELDS = NUMBERS.with(
+                    "users", OutputSchema.map(USER), now -> now.usage().users())
+            .with("refused", OutputSchema.map(OutputSchema.NUMBER), TurnStatus::refused)
+            .with("keys", OutputSchema.map(OutputSchema.NUMBER), TurnStatus::allocationsByKey)
             .withText(TurnStatus::text);
 
-    private static Fields.Getter<TurnStatus, Number> of(Count count) {
+    private static OutputFields.Getter<TurnStatus, Number> of(Count count) {
         return now -> now.usage().count(count);
     }
 

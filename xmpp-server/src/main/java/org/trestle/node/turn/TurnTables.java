@@ -92,15 +92,15 @@ public final class TurnTables implements AutoCloseable {
 
     private CredentialSnapshot load() {
         Map<String, StaticUser> users = new HashMap<>();
-        TurnRows.all(tables.rows(USERS), TurnRows::user).forEach(user -> users.put(user.name(), user));
-        List<SharedKey> keys = new ArrayList<>(TurnRows.all(tables.rows(KEYS), TurnRows::key));
-        keys.addAll(TurnRows.all(tables.rows(GENERATED_KEYS), TurnRows::key));
+        TurnRowCodec.all(tables.rows(USERS), TurnRowCodec::user).forEach(user -> users.put(user.name(), user));
+        List<SharedKey> keys = new ArrayList<>(TurnRowCodec.all(tables.rows(KEYS), TurnRowCodec::key));
+        keys.addAll(TurnRowCodec.all(tables.rows(GENERATED_KEYS), TurnRowCodec::key));
         return new CredentialSnapshot(users, keys, revocations.all(), setting(TIME_LIMITED) == null);
     }
 
     /** Returns the name of the table that holds the shared key with this epoch (the key's sequence number). */
     private String tableOf(int epoch) {
-        return tables.get(GENERATED_KEYS, TurnRows.key(epoch)) == null ? KEYS : GENERATED_KEYS;
+        return tables.get(GENERATED_KEYS, TurnRowCodec.key(epoch)) == null ? KEYS : GENERATED_KEYS;
     }
 
     /** Adds a static user, or gives it another password. */
@@ -110,7 +110,7 @@ public final class TurnTables implements AutoCloseable {
                     ErrorCategory.CONFLICT,
                     "there are " + MAX_USERS + " users, which is the limit; use time-limited credentials");
         }
-        return commit(Change.of().put(USERS, user.name(), TurnRows.encode(user)));
+        return commit(Change.of().put(USERS, user.name(), TurnRowCodec.encode(user)));
     }
 
     public CompletionStage<Void> removeUser(String name) {
@@ -132,7 +132,7 @@ public final class TurnTables implements AutoCloseable {
         }
         SharedKey first = new SharedKey(1, secret(), now, null);
         return tables.commit(Change.of()
-                        .put(GENERATED_KEYS, TurnRows.key(1), TurnRows.encode(first), Change.ABSENT)
+                        .put(GENERATED_KEYS, TurnRowCodec.key(1), TurnRowCodec.encode(first), Change.ABSENT)
                         .build())
                 .thenApply(outcome -> null);
     }
@@ -158,7 +158,7 @@ public final class TurnTables implements AutoCloseable {
                     .filter(key -> !key.valid())
                     .reduce((newer, older) -> older)
                     .orElse(oldest);
-            change.delete(tableOf(gone.epoch()), TurnRows.key(gone.epoch()));
+            change.delete(tableOf(gone.epoch()), TurnRowCodec.key(gone.epoch()));
         }
         if (secret != null && keys.stream().anyMatch(key -> key.secret().equals(secret))) {
             return failed(
@@ -167,7 +167,7 @@ public final class TurnTables implements AutoCloseable {
                             + "nothing was changed");
         }
         SharedKey fresh = new SharedKey(next, secret == null ? secret() : secret, now, null);
-        change.put(KEYS, TurnRows.key(next), TurnRows.encode(fresh), Change.ABSENT);
+        change.put(KEYS, TurnRowCodec.key(next), TurnRowCodec.encode(fresh), Change.ABSENT);
         revocations.touch(change);
         return commit(change).thenApply(done -> fresh);
     }
@@ -184,8 +184,8 @@ public final class TurnTables implements AutoCloseable {
     /** Invalidates all credentials derived from a key. */
     public CompletionStage<Void> retire(int epoch, Instant now) {
         String table = tableOf(epoch);
-        Row row = tables.get(table, TurnRows.key(epoch));
-        SharedKey key = row == null ? null : TurnRows.key(row);
+        Row row = tables.get(table, TurnRowCodec.key(epoch));
+        SharedKey key = row == null ? null : TurnRowCodec.key(row);
         if (row == null || key == null) {
             return failed(
                     ErrorCategory.MISSING,
@@ -200,7 +200,7 @@ public final class TurnTables implements AutoCloseable {
                     "this is the only valid key, and clients would get no credentials; create another "
                             + "one first: \"turn credentials rotate\"");
         }
-        Change.Builder change = Change.of().put(table, row.key(), TurnRows.encode(key.retired(now)), row.version());
+        Change.Builder change = Change.of().put(table, row.key(), TurnRowCodec.encode(key.retired(now)), row.version());
         revocations.drop(
                 change,
                 credentials().keys().stream()
@@ -264,7 +264,7 @@ public final class TurnTables implements AutoCloseable {
 
     /** Returns the announced relays, ordered by node. Their nodes may be down. */
     public List<RelayAnnouncement> relays() {
-        return TurnRows.all(tables.rows(RELAYS), TurnRows::relay);
+        return TurnRowCodec.all(tables.rows(RELAYS), TurnRowCodec::relay);
     }
 
     /** Calls {@code changed} after each change of a relay, a key or a setting, on the thread that applies the log. */
@@ -276,7 +276,7 @@ public final class TurnTables implements AutoCloseable {
     }
 
     public CompletionStage<Void> announce(RelayAnnouncement relay) {
-        return commit(Change.of().put(RELAYS, relay.node().value(), TurnRows.encode(relay)));
+        return commit(Change.of().put(RELAYS, relay.node().value(), TurnRowCodec.encode(relay)));
     }
 
     public CompletionStage<Void> withdraw(NodeId node) {

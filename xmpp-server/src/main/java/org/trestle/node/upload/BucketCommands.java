@@ -6,7 +6,7 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CaBundle;
 import org.trestle.node.console.CommandDefinition;
@@ -99,7 +99,7 @@ final class BucketCommands {
             }
         } catch (IOException unusable) {
             throw new ConsoleException(
-                    "cannot use the bucket: " + Failures.describe(unusable) + "; nothing was changed", unusable);
+                    "cannot use the bucket: " + FailureCauses.describe(unusable) + "; nothing was changed", unusable);
         }
     }
 

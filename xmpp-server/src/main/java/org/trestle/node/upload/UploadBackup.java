@@ -7,8 +7,8 @@ import java.util.Objects;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.ByteFormat;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
+import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.node.backup.BackupSection;
 import org.trestle.node.console.Await;
 import org.trestle.node.shell.ConsoleException;
@@ -24,7 +24,7 @@ import org.trestle.store.blob.NoSpaceException;
  */
 public final class UploadBackup implements BackupSection {
     private static final int PIECE_BYTES = 512 << 10;
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     private final UploadService uploads;
 
@@ -33,7 +33,7 @@ public final class UploadBackup implements BackupSection {
             return FORMAT.write(out -> {
                 out.writeUTF(uploadId);
                 out.writeLong(offset);
-                ByteFormat.bytes(out, bytes);
+                VersionedEncoding.bytes(out, bytes);
             });
         }
 
@@ -43,7 +43,7 @@ public final class UploadBackup implements BackupSection {
                     ? null
                     : FORMAT.read(
                             entry.content(),
-                            fields -> new Piece(fields.readUTF(), fields.readLong(), ByteFormat.bytes(fields)));
+                            fields -> new Piece(fields.readUTF(), fields.readLong(), VersionedEncoding.bytes(fields)));
         }
     }
 
@@ -98,7 +98,7 @@ public final class UploadBackup implements BackupSection {
                 uploads.contents.suspect(upload);
             }
             throw new ConsoleException(
-                    "cannot read an uploaded file of " + upload.account() + ": " + Failures.describe(unreadable)
+                    "cannot read an uploaded file of " + upload.account() + ": " + FailureCauses.describe(unreadable)
                             + "; retry in a minute with all nodes up, or give the file up with \"xmpp upload del "
                             + upload.id() + "\"",
                     unreadable);

@@ -22,15 +22,15 @@ import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.DiagnosedFunction;
 import org.trestle.node.console.Finding;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.PageOptions;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
-import org.trestle.node.console.ServerFunction;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.store.StoreSizes;
-import org.trestle.node.upload.catalog.UploadNames;
+import org.trestle.node.store.ByteSizeFormat;
+import org.trestle.node.upload.catalog.UploadNameSanitizer;
 import org.trestle.node.upload.catalog.UploadPolicy;
 import org.trestle.node.upload.catalog.UploadRecord;
 import org.trestle.node.upload.catalog.UploadSettingsStore;
@@ -71,35 +71,41 @@ public final class UploadCommands implements Capability {
         }
     }
 
-    private static final Fields<Status> STATUS = Fields.<Status>of()
-            .with("state", Schema.TEXT, Status::state)
-            .with("url", Schema.TEXT, Status::url)
-            .with("maxFileBytes", Schema.NUMBER, status -> status.policy().fileBytes())
-            .with("accountQuotaBytes", Schema.NUMBER, status -> status.policy().accountBytes())
-            .with("totalQuotaBytes", Schema.NUMBER, status -> status.policy().totalBytes())
+    private static final OutputFields<Status> STATUS = OutputFields.<Status>of()
+            .with("state", OutputSchema.TEXT, Status::state)
+            .with("url", OutputSchema.TEXT, Status::url)
+            .with("maxFileBytes", OutputSchema.NUMBER, status -> status.policy().fileBytes())
+            .with(
+                    "accountQuotaBytes",
+                    OutputSchema.NUMBER,
+                    status -> status.policy().accountBytes())
+            .with(
+                    "totalQuotaBytes",
+                    OutputSchema.NUMBER,
+                    status -> status.policy().totalBytes())
             .with(
                     "retentionDays",
-                    Schema.NUMBER,
+                    OutputSchema.NUMBER,
                     status -> status.policy().retention().toDays())
-            .with("usedBytes", Schema.NUMBER, status -> status.used().bytes())
-            .with("filesOnDisks", Schema.NUMBER, Status::onDisks)
-            .with("filesInS3", Schema.NUMBER, Status::inS3)
-            .with("underReplicatedFiles", Schema.NUMBER, Status::underReplicated)
+            .with("usedBytes", OutputSchema.NUMBER, status -> status.used().bytes())
+            .with("filesOnDisks", OutputSchema.NUMBER, Status::onDisks)
+            .with("filesInS3", OutputSchema.NUMBER, Status::inS3)
+            .with("underReplicatedFiles", OutputSchema.NUMBER, Status::underReplicated)
             .optional(
                     "s3Url",
-                    Schema.TEXT,
+                    OutputSchema.TEXT,
                     status -> status.bucket() == null
                             ? null
                             : status.bucket().location().url())
             .optional(
                     "s3Enabled",
-                    Schema.FLAG,
+                    OutputSchema.FLAG,
                     status -> status.bucket() == null ? null : status.bucket().enabled())
-            .optional("s3Failure", Schema.TEXT, Status::bucketFailure)
+            .optional("s3Failure", OutputSchema.TEXT, Status::bucketFailure)
             .withText(status -> "Uploads : " + status.state() + "\n"
                     + "URL     : " + Objects.requireNonNullElse(status.url(), "none") + "\n"
                     + "Limits  : " + describe(status.policy()) + "\n"
-                    + "Used    : " + StoreSizes.format(status.used().bytes()) + "\n"
+                    + "Used    : " + ByteSizeFormat.format(status.used().bytes()) + "\n"
                     + "Files   : " + status.onDisks() + " on the nodes' disks, " + status.inS3() + " in S3"
                     + (status.underReplicated() == 0 ? "" : ", " + status.underReplicated() + " with too few copies")
                     + "\n"
@@ -107,17 +113,17 @@ public final class UploadCommands implements Capability {
 
     private record Listed(UploadRecord upload, String url, Instant expires) {}
 
-    private static final Fields<List<Listed>> FILES = Fields.lines(
+    private static final OutputFields<List<Listed>> FILES = OutputFields.lines(
             "files",
-            Fields.<Listed>of()
-                    .with("id", Schema.TEXT, file -> file.upload().id())
-                    .with("account", Schema.TEXT, file -> file.upload().account())
-                    .with("name", Schema.TEXT, file -> file.upload().name())
-                    .with("bytes", Schema.NUMBER, file -> file.upload().size())
-                    .with("expires", Schema.TEXT, Listed::expires)
-                    .with("url", Schema.TEXT, Listed::url),
+            OutputFields.<Listed>of()
+                    .with("id", OutputSchema.TEXT, file -> file.upload().id())
+                    .with("account", OutputSchema.TEXT, file -> file.upload().account())
+                    .with("name", OutputSchema.TEXT, file -> file.upload().name())
+                    .with("bytes", OutputSchema.NUMBER, file -> file.upload().size())
+                    .with("expires", OutputSchema.TEXT, Listed::expires)
+                    .with("url", OutputSchema.TEXT, Listed::url),
             file -> file.upload().account() + "  "
-                    + StoreSizes.format(file.upload().size()) + "  until " + file.expires() + "  " + file.url(),
+                    + ByteSizeFormat.format(file.upload().size()) + "  until " + file.expires() + "  " + file.url(),
             "no uploaded files");
 
     private final UploadService uploads;
@@ -188,8 +194,8 @@ public final class UploadCommands implements Capability {
     }
 
     private static String describe(UploadPolicy policy) {
-        return StoreSizes.format(policy.fileBytes()) + " per file, " + StoreSizes.format(policy.accountBytes())
-                + " per account, " + StoreSizes.format(policy.totalBytes()) + " in total, kept for "
+        return ByteSizeFormat.format(policy.fileBytes()) + " per file, " + ByteSizeFormat.format(policy.accountBytes())
+                + " per account, " + ByteSizeFormat.format(policy.totalBytes()) + " in total, kept for "
                 + policy.retention().toDays() + (policy.retention().toDays() == 1 ? " day" : " days");
     }
 
@@ -235,7 +241,7 @@ public final class UploadCommands implements Capability {
         return Confirmation.of(
                 origin == null
                         ? "uploads are " + uploads.whyNotOffered()
-                        : "the links to new files begin with " + origin + UploadNames.PATH_PREFIX);
+                        : "the links to new files begin with " + origin + UploadNameSanitizer.PATH_PREFIX);
     }
 
     private Confirmation limits(Request request) throws ConsoleException {
@@ -258,9 +264,9 @@ public final class UploadCommands implements Capability {
 
     private static long size(Request request, String option, long fallback, long max) throws ConsoleException {
         String text = request.option(option);
-        long bytes = text == null ? fallback : StoreSizes.parse(option, text);
+        long bytes = text == null ? fallback : ByteSizeFormat.parse(option, text);
         if (bytes > max) {
-            throw new ConsoleException(option + " must be at most " + StoreSizes.format(max));
+            throw new ConsoleException(option + " must be at most " + ByteSizeFormat.format(max));
         }
         return bytes;
     }
@@ -288,7 +294,7 @@ public final class UploadCommands implements Capability {
 
     private Confirmation delete(Request request) throws ConsoleException {
         String target = request.argument(0).strip();
-        Matcher link = Pattern.compile("(?:.*" + UploadNames.PATH_PREFIX + ")?([0-9a-f]{32})(/.*)?")
+        Matcher link = Pattern.compile("(?:.*" + UploadNameSanitizer.PATH_PREFIX + ")?([0-9a-f]{32})(/.*)?")
                 .matcher(target);
         List<UploadRecord> found = (link.matches()
                         ? Stream.ofNullable(uploads.store.get(link.group(1)))
@@ -309,7 +315,7 @@ public final class UploadCommands implements Capability {
     }
 
     @Override
-    public Set<ServerFunction> diagnosedFunctions() {
+    public Set<DiagnosedFunction> diagnosedFunctions() {
         return Set.of();
     }
 

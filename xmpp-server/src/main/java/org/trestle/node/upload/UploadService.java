@@ -20,8 +20,8 @@ import org.trestle.node.upload.catalog.UploadSettingsStore;
 import org.trestle.node.upload.catalog.UploadStore;
 import org.trestle.node.upload.http.UploadRoute;
 import org.trestle.node.upload.storage.BucketAccess;
-import org.trestle.node.upload.storage.PeerBlobs;
-import org.trestle.node.upload.storage.UploadContents;
+import org.trestle.node.upload.storage.NodeBlobCopier;
+import org.trestle.node.upload.storage.UploadContentStore;
 import org.trestle.node.upload.storage.UploadMaintenance;
 import org.trestle.store.blob.DiskBlobStore;
 import org.trestle.xmpp.feature.FileServices;
@@ -36,11 +36,11 @@ public final class UploadService implements FileServices.Uploads, AutoCloseable 
     final UploadStore store;
     final UploadSettingsStore settings;
     final BucketAccess bucket;
-    final UploadContents contents;
+    final UploadContentStore contents;
     final UploadMaintenance maintenance;
     final Supplier<Instant> clock;
 
-    private final PeerBlobs peers;
+    private final NodeBlobCopier peers;
     private final SlotIssuer slots;
     private final UploadRoute route;
     private final Supplier<@Nullable String> defaultOrigin;
@@ -62,8 +62,8 @@ public final class UploadService implements FileServices.Uploads, AutoCloseable 
         store = new UploadStore(cluster.tables());
         settings = new UploadSettingsStore(cluster.tables());
         bucket = new BucketAccess(settings, cluster::self, buckets);
-        peers = new PeerBlobs(cluster.rpc(), disk, timers::nanos);
-        contents = new UploadContents(cluster, store, disk, peers, bucket);
+        peers = new NodeBlobCopier(cluster.rpc(), disk, timers::nanos);
+        contents = new UploadContentStore(cluster, store, disk, peers, bucket);
         maintenance = new UploadMaintenance(contents, settings, timers, registry);
         slots = new SlotIssuer(cluster.tables(), store, settings, clock, registry);
         route = new UploadRoute(cluster, store, settings, contents, clock, registry);

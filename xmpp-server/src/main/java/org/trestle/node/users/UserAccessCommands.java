@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.accounts.Accounts;
-import org.trestle.auth.prep.Prepared;
+import org.trestle.auth.prep.CredentialNormalizer;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
@@ -49,7 +49,7 @@ public final class UserAccessCommands {
 
     private Confirmation disable(Request request) throws ConsoleException {
         Await.appliedEverywhere(cluster, accounts.enable(request.argument(0), false));
-        String jid = Prepared.bareJid(request.argument(0));
+        String jid = CredentialNormalizer.bareJid(request.argument(0));
         List<Binding> sessions = cluster.directory().bindings(jid);
         end(sessions);
         return Confirmation.of("user " + jid + " disabled; " + count(sessions) + " ended");
@@ -57,7 +57,7 @@ public final class UserAccessCommands {
 
     private Confirmation enable(Request request) throws ConsoleException {
         Await.appliedEverywhere(cluster, accounts.enable(request.argument(0), true));
-        String jid = Prepared.bareJid(request.argument(0));
+        String jid = CredentialNormalizer.bareJid(request.argument(0));
         return Confirmation.of("user " + jid + " enabled"
                 + (accounts.status(jid).suspended()
                         ? ", but the LDAP directory does not allow this user to log in; \"xmpp ldap test " + jid

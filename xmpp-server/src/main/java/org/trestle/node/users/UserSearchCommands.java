@@ -8,11 +8,11 @@ import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.PageOptions;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
 import org.trestle.node.shell.ConsoleException;
 
 /** The command {@code xmpp user list}, which lists all users, or one page of those that match a filter. */
@@ -21,17 +21,23 @@ public final class UserSearchCommands {
 
     private record Listing(List<ListedUser> users, int offset, int total, boolean filtered) {}
 
-    private static final Fields<ListedUser> USER = Fields.<ListedUser>of()
-            .with("jid", Schema.TEXT, user -> user.account().jid())
-            .with("admin", Schema.FLAG, user -> user.account().admin())
-            .optional("disabled", Schema.FLAG, user -> user.account().status().isDisabledOrSuspended() ? true : null)
-            .optional("guestUntil", Schema.TEXT, user -> user.account().status().expiry())
-            .optional("sessions", Schema.NUMBER, user -> user.sessions() == 0 ? null : user.sessions());
+    private static final OutputFields<ListedUser> USER = OutputFields.<ListedUser>of()
+            .with("jid", OutputSchema.TEXT, user -> user.account().jid())
+            .with("admin", OutputSchema.FLAG, user -> user.account().admin())
+            .optional(
+                    "disabled",
+                    OutputSchema.FLAG,
+                    user -> user.account().status().isDisabledOrSuspended() ? true : null)
+            .optional(
+                    "guestUntil",
+                    OutputSchema.TEXT,
+                    user -> user.account().status().expiry())
+            .optional("sessions", OutputSchema.NUMBER, user -> user.sessions() == 0 ? null : user.sessions());
 
-    private static final Fields<Listing> LISTING = Fields.<Listing>of()
-            .with("users", Schema.list(USER), Listing::users)
-            .with("offset", Schema.NUMBER, Listing::offset)
-            .with("total", Schema.NUMBER, Listing::total)
+    private static final OutputFields<Listing> LISTING = OutputFields.<Listing>of()
+            .with("users", OutputSchema.list(USER), Listing::users)
+            .with("offset", OutputSchema.NUMBER, Listing::offset)
+            .with("total", OutputSchema.NUMBER, Listing::total)
             .withText(UserSearchCommands::format);
 
     private final Cluster cluster;

@@ -5,35 +5,43 @@ import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.fast.ClientTokens;
 import org.trestle.auth.fast.FastToken;
-import org.trestle.auth.prep.Prepared;
+import org.trestle.auth.prep.CredentialNormalizer;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
 import org.trestle.node.shell.ConsoleException;
 
 /** The commands that list and revoke the FAST tokens (XEP-0484) with which a user's clients log in without the password. */
 public final class UserTokenCommands {
-    private static final Fields<ClientTokens> CLIENT = Fields.<ClientTokens>of()
-            .with("Client", "client", Schema.TEXT, ClientTokens::client)
+    private static final OutputFields<ClientTokens> CLIENT = OutputFields.<ClientTokens>of()
+            .with("Client", "client", OutputSchema.TEXT, ClientTokens::client)
             .with(
                     "Software",
                     "software",
-                    Schema.TEXT,
+                    OutputSchema.TEXT,
                     client -> client.description().isEmpty() ? null : client.description())
             .with(
                     "Mechanism",
                     "mechanism",
-                    Schema.TEXT,
+                    OutputSchema.TEXT,
                     client -> newest(client).mechanism().saslName())
-            .with("Issued", "issued", Schema.TEXT, client -> newest(client).issued())
-            .with("Expires", "expires", Schema.TEXT, client -> newest(client).expiry());
+            .with(
+                    "Issued",
+                    "issued",
+                    OutputSchema.TEXT,
+                    client -> newest(client).issued())
+            .with(
+                    "Expires",
+                    "expires",
+                    OutputSchema.TEXT,
+                    client -> newest(client).expiry());
 
     private final Cluster cluster;
     private final Accounts accounts;
@@ -53,7 +61,7 @@ public final class UserTokenCommands {
                         "xmpp user tokens",
                         "<jid>",
                         "lists the clients of a user that can log in with a FAST token",
-                        Fields.blocks("clients", CLIENT, "no client of this user has a token"),
+                        OutputFields.blocks("clients", CLIENT, "no client of this user has a token"),
                         UserTokenCommands::list),
                 CommandDefinition.change(
                         "xmpp user revoke",
@@ -78,8 +86,8 @@ public final class UserTokenCommands {
         if (client != null && clients.isEmpty()) {
             throw new ConsoleException(
                     ErrorCategory.MISSING,
-                    jid + " has no client " + Prepared.shortened(client) + " with a token; \"xmpp user tokens " + jid
-                            + "\" lists the clients");
+                    jid + " has no client " + CredentialNormalizer.shortened(client)
+                            + " with a token; \"xmpp user tokens " + jid + "\" lists the clients");
         }
         Await.appliedEverywhere(cluster, accounts.tokens().revoke(jid, client));
         // End the sessions of these clients. A resource assigned by Bind 2 (XEP-0386) ends with the client's name,
@@ -97,7 +105,7 @@ public final class UserTokenCommands {
     private String account(Request request) throws ConsoleException {
         String jid;
         try {
-            jid = Prepared.bareJid(request.argument(0));
+            jid = CredentialNormalizer.bareJid(request.argument(0));
         } catch (IllegalArgumentException invalid) {
             throw new ConsoleException(String.valueOf(invalid.getMessage()));
         }

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
-import org.trestle.xmpp.stream.c2s.WebStreams;
+import org.trestle.xmpp.stream.c2s.WebSocketBoshAcceptor;
 
 /**
  * Serves BOSH at {@code /http-bind} (XEP-0124, XEP-0206).
@@ -16,11 +16,12 @@ import org.trestle.xmpp.stream.c2s.WebStreams;
  * @param unauthenticated the maximum element size before authentication, in bytes
  * @param stanza the maximum element size after authentication, in bytes
  */
-public record BoshRoute(Supplier<@Nullable WebStreams> streams, int unauthenticated, int stanza) implements HttpRoute {
+public record BoshRoute(Supplier<@Nullable WebSocketBoshAcceptor> streams, int unauthenticated, int stanza)
+        implements HttpRoute {
 
     @Override
     public boolean serves(String path) {
-        return path.equals(WebStreams.BOSH) || path.equals(WebStreams.BOSH + '/');
+        return path.equals(WebSocketBoshAcceptor.BOSH) || path.equals(WebSocketBoshAcceptor.BOSH + '/');
     }
 
     @Override
@@ -35,7 +36,7 @@ public record BoshRoute(Supplier<@Nullable WebStreams> streams, int unauthentica
 
     @Override
     public boolean isAuthenticated(byte[] content) {
-        WebStreams now = streams.get();
+        WebSocketBoshAcceptor now = streams.get();
         return now != null && now.isAuthenticated(content);
     }
 
@@ -47,7 +48,7 @@ public record BoshRoute(Supplier<@Nullable WebStreams> streams, int unauthentica
                     "text/plain; charset=utf-8",
                     "This is the BOSH endpoint for XMPP clients (XEP-0124). Use POST.\n"));
         }
-        WebStreams now = streams.get();
+        WebSocketBoshAcceptor now = streams.get();
         return now == null || now.refuses(request.content())
                 ? HttpRoute.now(HttpAnswer.refusal(
                         HttpResponseStatus.SERVICE_UNAVAILABLE,
@@ -65,7 +66,7 @@ public record BoshRoute(Supplier<@Nullable WebStreams> streams, int unauthentica
      * reverse proxy has asked for that in a request header, so that the proxy can try the next node.
      */
     private static HttpResponseStatus status(HttpRequest request, byte[] body) {
-        return "404".equals(request.header("trestle-unknown-session")) && WebStreams.isUnknownSession(body)
+        return "404".equals(request.header("trestle-unknown-session")) && WebSocketBoshAcceptor.isUnknownSession(body)
                 ? HttpResponseStatus.NOT_FOUND
                 : HttpResponseStatus.OK;
     }

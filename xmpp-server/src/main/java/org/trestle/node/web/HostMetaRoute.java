@@ -10,7 +10,7 @@ import org.trestle.net.http.HttpRoute;
 import org.trestle.xmpp.feature.hostmeta.HostMeta;
 import org.trestle.xmpp.feature.hostmeta.HostMeta.Link;
 import org.trestle.xmpp.feature.hostmeta.HostMeta.Relation;
-import org.trestle.xmpp.stream.c2s.WebStreams;
+import org.trestle.xmpp.stream.c2s.WebSocketBoshAcceptor;
 
 /**
  * Serves {@code /.well-known/host-meta} in XML and JSON (XEP-0156). The links point to the host that the client
@@ -32,8 +32,8 @@ final class HostMetaRoute implements HttpRoute {
                             "the public address of this server is unknown, because the proxy does not forward the Host header"));
         }
         HostMeta document = new HostMeta(List.of(
-                new Link(Relation.WEBSOCKET, URI.create("wss://" + request.host() + WebStreams.WEB_SOCKET)),
-                new Link(Relation.BOSH, URI.create("https://" + request.host() + WebStreams.BOSH))));
+                new Link(Relation.WEBSOCKET, URI.create("wss://" + request.host() + WebSocketBoshAcceptor.WEB_SOCKET)),
+                new Link(Relation.BOSH, URI.create("https://" + request.host() + WebSocketBoshAcceptor.BOSH))));
         return HttpRoute.now(
                 request.path().equals(HostMeta.JRD_PATH)
                         ? HttpAnswer.of(HttpResponseStatus.OK, HostMeta.JRD_TYPE, document.jrd())

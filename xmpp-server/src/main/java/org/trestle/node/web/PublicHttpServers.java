@@ -8,7 +8,7 @@ import java.util.function.Supplier;
 import java.util.function.ToIntFunction;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.trestle.net.ServerKeys;
+import org.trestle.net.SniKeyManager;
 import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpLimits;
 import org.trestle.net.http.HttpRequest;
@@ -31,7 +31,7 @@ public final class PublicHttpServers {
      * @param httpsPort returns the HTTPS port of the edge proxy with the given name
      */
     public PublicHttpServers(
-            WebService.Dependencies dependencies, ServerKeys keys, ToIntFunction<@Nullable String> httpsPort)
+            WebService.Dependencies dependencies, SniKeyManager keys, ToIntFunction<@Nullable String> httpsPort)
             throws ConsoleException {
         Supplier<SslContext> tls = WebService.tls(dependencies, keys);
         List<HttpRoute> routes = new ArrayList<>(WebService.guestRoutes(dependencies));

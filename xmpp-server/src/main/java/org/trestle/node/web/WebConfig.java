@@ -2,7 +2,7 @@ package org.trestle.node.web;
 
 import java.util.List;
 import java.util.regex.Pattern;
-import org.trestle.net.http.HttpProxies;
+import org.trestle.net.http.TrustedProxyPolicy;
 import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.config.Options;
 import org.trestle.node.config.ProxyProtocolConfig;
@@ -23,7 +23,7 @@ public record WebConfig(
         List<IpNetwork> monitors,
         boolean openRelayCheck,
         List<String> origins,
-        HttpProxies.ClientHeader clientHeader,
+        TrustedProxyPolicy.ClientHeader clientHeader,
         ProxyProtocolConfig balancers) {
     private static final String ORIGINS =
             "a list of origins, such as [\"https://meet.example.com\"], or [\"*\"] for all origins";
@@ -42,12 +42,12 @@ public record WebConfig(
                 options.list("trestle.web.monitors", NETWORKS, IpNetwork::of),
                 options.flag("trestle.web.open-relay-check"),
                 options.list("trestle.web.origins", ORIGINS, WebConfig::origin),
-                options.choice("trestle.web.client-header", HttpProxies.ClientHeader.class),
+                options.choice("trestle.web.client-header", TrustedProxyPolicy.ClientHeader.class),
                 ProxyProtocolConfig.read(options, "trestle.proxy-protocol.web"));
     }
 
-    HttpProxies httpProxies() {
-        return new HttpProxies(
+    TrustedProxyPolicy httpProxies() {
+        return new TrustedProxyPolicy(
                 address -> proxies.stream().anyMatch(network -> network.contains(address)), clientHeader);
     }
 

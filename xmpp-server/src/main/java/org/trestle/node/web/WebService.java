@@ -16,12 +16,12 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.net.PortTls;
-import org.trestle.net.ServerKeys;
+import org.trestle.net.PortTlsContextSupplier;
 import org.trestle.net.ServerTls;
+import org.trestle.net.SniKeyManager;
 import org.trestle.net.admission.HandshakeGate;
 import org.trestle.net.buffer.BufferBudgets;
-import org.trestle.net.http.CrossOrigin;
+import org.trestle.net.http.CorsRoute;
 import org.trestle.net.http.HttpEvent;
 import org.trestle.net.http.HttpLimits;
 import org.trestle.net.http.HttpRoute;
@@ -32,7 +32,7 @@ import org.trestle.net.port.SharedPort;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.console.ConsoleCommand;
 import org.trestle.node.diagnostics.metrics.MetricsScraper;
-import org.trestle.node.diagnostics.reachability.EvidenceRoute;
+import org.trestle.node.diagnostics.reachability.ProbeReportRoute;
 import org.trestle.node.ports.ListenAddresses;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.turn.ClusterRelays;
@@ -85,7 +85,7 @@ public final class WebService {
             WebConfig web,
             EventLoopGroup loops,
             BufferBudgets buffers,
-            ServerKeys keys,
+            SniKeyManager keys,
             MeterRegistry metrics,
             MetricsScraper scraper,
             BooleanSupplier serving,
@@ -97,7 +97,7 @@ public final class WebService {
             List<ConsoleCommand<?>> commands,
             ApiV1Route.Parts apiV1,
             ClusterRelays relays,
-            EvidenceRoute evidence,
+            ProbeReportRoute evidence,
             JoinRoute join,
             FailoverHosts others,
             HttpRoute challenges,
@@ -158,11 +158,11 @@ public final class WebService {
         WebConfig web = dependencies.web();
         XmppConfig.Limits limits = dependencies.limits();
         return List.of(
-                new CrossOrigin(new HostMetaRoute(), web.origins()),
-                new CrossOrigin(
+                new CorsRoute(new HostMetaRoute(), web.origins()),
+                new CorsRoute(
                         new XmppWebSocketRoute(dependencies.xmpp()::web, limits.unauthenticated(), limits.stanza()),
                         web.origins()),
-                new CrossOrigin(
+                new CorsRoute(
                         new BoshRoute(dependencies.xmpp()::web, limits.unauthenticated(), limits.stanza()),
                         web.origins()),
                 dependencies.challenges(),
@@ -171,9 +171,9 @@ public final class WebService {
                 dependencies.join());
     }
 
-    static Supplier<SslContext> tls(Dependencies dependencies, ServerKeys keys) throws ConsoleException {
+    static Supplier<SslContext> tls(Dependencies dependencies, SniKeyManager keys) throws ConsoleException {
         try {
-            return new PortTls(
+            return new PortTlsContextSupplier(
                     keys,
                     dependencies.config().tlsProvider(),
                     provider -> ServerTls.context(keys, List.of(), provider, HttpServer.ALPN));

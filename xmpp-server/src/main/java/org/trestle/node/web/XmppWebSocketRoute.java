@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
-import org.trestle.xmpp.stream.WebQuery;
-import org.trestle.xmpp.stream.c2s.WebStreams;
+import org.trestle.xmpp.stream.ConferenceUrlParameters;
+import org.trestle.xmpp.stream.c2s.WebSocketBoshAcceptor;
 import org.trestle.xmpp.stream.transport.WebClient;
 
 /** Serves XMPP over WebSocket at {@code /xmpp-websocket} (RFC 7395). */
@@ -24,9 +24,9 @@ public final class XmppWebSocketRoute implements HttpRoute {
      * @param unauthenticated the maximum element size before authentication, in bytes
      * @param stanza the maximum element size after authentication, in bytes
      */
-    public XmppWebSocketRoute(Supplier<@Nullable WebStreams> streams, int unauthenticated, int stanza) {
+    public XmppWebSocketRoute(Supplier<@Nullable WebSocketBoshAcceptor> streams, int unauthenticated, int stanza) {
         this.socket = new WebSocket("xmpp", 2 * unauthenticated, 2 * stanza, (request, link) -> {
-            WebStreams now = streams.get();
+            WebSocketBoshAcceptor now = streams.get();
             ChannelHandler frames =
                     now == null ? null : now.webSocket(link.channel(), client(request), link::authenticated);
             if (frames != null) {
@@ -40,12 +40,16 @@ public final class XmppWebSocketRoute implements HttpRoute {
 
     static WebClient client(HttpRequest request) {
         return new WebClient(
-                request.peer(), request.secure(), request.host(), WebQuery.of(request::parameter), request.target());
+                request.peer(),
+                request.secure(),
+                request.host(),
+                ConferenceUrlParameters.of(request::parameter),
+                request.target());
     }
 
     @Override
     public boolean serves(String path) {
-        return path.equals(WebStreams.WEB_SOCKET);
+        return path.equals(WebSocketBoshAcceptor.WEB_SOCKET);
     }
 
     @Override

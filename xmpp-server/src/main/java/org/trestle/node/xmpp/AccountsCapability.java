@@ -3,7 +3,7 @@ package org.trestle.node.xmpp;
 import java.util.ArrayList;
 import java.util.List;
 import org.trestle.auth.accounts.Accounts;
-import org.trestle.auth.accounts.Operators;
+import org.trestle.auth.accounts.OperatorAccountStore;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Capability;
@@ -18,12 +18,16 @@ import org.trestle.node.users.UserTokenCommands;
 public final class AccountsCapability implements Capability {
     private final Cluster cluster;
     private final Accounts accounts;
-    private final Operators operators;
+    private final OperatorAccountStore operators;
     private final CallBridges callBridges;
     private final SharedSettings settings;
 
     public AccountsCapability(
-            Cluster cluster, Accounts accounts, Operators operators, CallBridges callBridges, SharedSettings settings) {
+            Cluster cluster,
+            Accounts accounts,
+            OperatorAccountStore operators,
+            CallBridges callBridges,
+            SharedSettings settings) {
         this.cluster = cluster;
         this.accounts = accounts;
         this.operators = operators;
@@ -48,7 +52,7 @@ public final class AccountsCapability implements Capability {
         verbs.addAll(new AnonymousCommands(cluster, settings).verbs());
         verbs.addAll(new MucServiceCommands(cluster, callBridges, settings).verbs());
         verbs.addAll(new RoomAdminCommands(cluster).verbs());
-        verbs.addAll(new ServiceCommands(cluster, settings).verbs());
+        verbs.addAll(new RegistrationContactCommands(cluster, settings).verbs());
         verbs.addAll(new PushCommands(cluster, settings).verbs());
         verbs.addAll(new ArchiveSwitchCommands(cluster, settings).verbs());
         return verbs;
@@ -65,7 +69,7 @@ public final class AccountsCapability implements Capability {
         definitions.addAll(AnonymousCommands.definitions());
         definitions.addAll(MucServiceCommands.definitions());
         definitions.addAll(RoomAdminCommands.definitions());
-        definitions.addAll(ServiceCommands.definitions());
+        definitions.addAll(RegistrationContactCommands.definitions());
         definitions.addAll(PushCommands.definitions());
         definitions.addAll(ArchiveSwitchCommands.definitions());
         return definitions;

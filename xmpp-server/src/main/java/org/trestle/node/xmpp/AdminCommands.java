@@ -8,16 +8,16 @@ import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
 import org.trestle.node.shell.ConsoleException;
 
 /** The {@code xmpp admin} commands. Administrators can manage other users from an XMPP client (XEP-0133). */
 public final class AdminCommands {
-    private static final Fields<List<String>> ADMINS =
-            Fields.lines("admins", Schema.TEXT, jid -> jid, "no administrators; add one with \"xmpp admin add <jid>\"");
+    private static final OutputFields<List<String>> ADMINS = OutputFields.lines(
+            "admins", OutputSchema.TEXT, jid -> jid, "no administrators; add one with \"xmpp admin add <jid>\"");
 
     private final Cluster cluster;
     private final Accounts accounts;

@@ -6,18 +6,18 @@ import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 
 /** The {@code xmpp anonymous} commands, which control anonymous login (XEP-0175) per domain. */
 public final class AnonymousCommands {
-    private static final Fields<List<String>> DOMAINS = Fields.lines(
+    private static final OutputFields<List<String>> DOMAINS = OutputFields.lines(
             "domains",
-            Schema.TEXT,
+            OutputSchema.TEXT,
             domain -> domain,
             "no domain allows anonymous login; enable it with \"xmpp anonymous enable <domain>\"");
 

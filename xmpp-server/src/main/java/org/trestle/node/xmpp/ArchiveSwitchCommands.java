@@ -6,10 +6,10 @@ import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.policy.Setting;
@@ -18,9 +18,9 @@ import org.trestle.xmpp.policy.Setting;
 public final class ArchiveSwitchCommands {
     private record Status(boolean enabled, boolean active) {}
 
-    private static final Fields<Status> STATUS = Fields.<Status>of()
-            .with("Enabled", "enabled", Schema.FLAG, Status::enabled)
-            .with("Active (needs feature level 5)", "active", Schema.FLAG, Status::active);
+    private static final OutputFields<Status> STATUS = OutputFields.<Status>of()
+            .with("Enabled", "enabled", OutputSchema.FLAG, Status::enabled)
+            .with("Active (needs feature level 5)", "active", OutputSchema.FLAG, Status::active);
 
     private final Cluster cluster;
     private final SharedSettings settings;

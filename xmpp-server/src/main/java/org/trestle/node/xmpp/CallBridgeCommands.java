@@ -11,23 +11,23 @@ import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.auth.callbridge.Secret;
-import org.trestle.cluster.api.Attachment;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
 import org.trestle.node.console.Usage;
 import org.trestle.node.settings.HostedDomain;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.xmpp.feature.muc.store.RoomServices;
+import org.trestle.xmpp.feature.muc.store.MucServiceDomains;
 
 /** The {@code xmpp callbridge} commands, which manage the call bridges that may connect to the cluster. */
 public final class CallBridgeCommands implements Capability {
@@ -42,20 +42,20 @@ public final class CallBridgeCommands implements Capability {
             boolean granted,
             List<String> nodes) {}
 
-    private static final Fields<CallBridgeView> FIELDS = Fields.<CallBridgeView>of()
-            .with("Callbridge", "callbridge", Schema.TEXT, CallBridgeView::name)
-            .with("Domain", "domain", Schema.TEXT, CallBridgeView::domain)
-            .optional("Secret", "secret", Schema.TEXT, CallBridgeView::secret)
-            .optional("Fingerprint", "fingerprint", Schema.TEXT, CallBridgeView::fingerprint)
-            .optional("Manages users", "managesUsers", Schema.FLAG, view -> view.granted() ? true : null)
+    private static final OutputFields<CallBridgeView> FIELDS = OutputFields.<CallBridgeView>of()
+            .with("Callbridge", "callbridge", OutputSchema.TEXT, CallBridgeView::name)
+            .with("Domain", "domain", OutputSchema.TEXT, CallBridgeView::domain)
+            .optional("Secret", "secret", OutputSchema.TEXT, CallBridgeView::secret)
+            .optional("Fingerprint", "fingerprint", OutputSchema.TEXT, CallBridgeView::fingerprint)
+            .optional("Manages users", "managesUsers", OutputSchema.FLAG, view -> view.granted() ? true : null)
             .optional(
                     "Connected to",
                     "connectedTo",
-                    Schema.list(Schema.TEXT),
+                    OutputSchema.list(OutputSchema.TEXT),
                     view -> view.nodes().isEmpty() ? null : view.nodes());
 
-    private static final Fields<List<CallBridgeView>> LIST =
-            Fields.blocks("callbridges", FIELDS, "no call bridges; add one with \"xmpp callbridge add <name>\"");
+    private static final OutputFields<List<CallBridgeView>> LIST =
+            OutputFields.blocks("callbridges", FIELDS, "no call bridges; add one with \"xmpp callbridge add <name>\"");
 
     private final Cluster cluster;
     private final CallBridges callBridges;
@@ -138,7 +138,7 @@ public final class CallBridgeCommands implements Capability {
             throws ConsoleException {
         List<String> domains =
                 settings.domains().stream().map(HostedDomain::name).toList();
-        Set<String> rooms = RoomServices.all(cluster.tables(), domains);
+        Set<String> rooms = MucServiceDomains.all(cluster.tables(), domains);
         for (String domain : domains) {
             String address = name.toLowerCase(Locale.ROOT) + "." + domain;
             if (domains.contains(address)) {
@@ -193,7 +193,7 @@ public final class CallBridgeCommands implements Capability {
      * standbys.
      */
     private List<String> nodes(String domain) {
-        List<Attachment> connections = cluster.directory().attachments(domain);
+        List<ComponentConnectionEntry> connections = cluster.directory().attachments(domain);
         if (connections.isEmpty()) {
             return List.of();
         }

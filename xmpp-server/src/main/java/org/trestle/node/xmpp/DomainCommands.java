@@ -13,10 +13,10 @@ import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
 import org.trestle.node.pki.IdentityLoader;
 import org.trestle.node.settings.HostedDomain;
 import org.trestle.node.settings.HostedDomain.NamedPem;
@@ -27,18 +27,22 @@ import org.trestle.xmpp.jid.Jid;
 
 /** The {@code xmpp domain} and {@code xmpp multi_domain} commands, which manage the cluster's domains. */
 public final class DomainCommands implements Capability {
-    private static final Fields<HostedDomain> FIELDS = Fields.<HostedDomain>of()
-            .with("Domain", "domain", Schema.TEXT, HostedDomain::name)
-            .with("Key file", "keyFile", Schema.TEXT, domain -> file(domain, HostedDomain.Identity::key))
+    private static final OutputFields<HostedDomain> FIELDS = OutputFields.<HostedDomain>of()
+            .with("Domain", "domain", OutputSchema.TEXT, HostedDomain::name)
+            .with("Key file", "keyFile", OutputSchema.TEXT, domain -> file(domain, HostedDomain.Identity::key))
             .with(
                     "Certificate file",
                     "certificateFile",
-                    Schema.TEXT,
+                    OutputSchema.TEXT,
                     domain -> file(domain, HostedDomain.Identity::certificate))
-            .with("Bundle file", "bundleFile", Schema.TEXT, domain -> file(domain, HostedDomain.Identity::bundle));
+            .with(
+                    "Bundle file",
+                    "bundleFile",
+                    OutputSchema.TEXT,
+                    domain -> file(domain, HostedDomain.Identity::bundle));
 
-    private static final Fields<List<HostedDomain>> LIST =
-            Fields.blocks("domains", FIELDS, "no domains other than the primary one");
+    private static final OutputFields<List<HostedDomain>> LIST =
+            OutputFields.blocks("domains", FIELDS, "no domains other than the primary one");
 
     private final Cluster cluster;
     private final CallBridges callBridges;
@@ -178,7 +182,8 @@ public final class DomainCommands implements Capability {
     }
 
     /** Returns the name of one of the domain's certificate files, or null if it has none. */
-    private static @Nullable String file(HostedDomain domain, Fields.Getter<HostedDomain.Identity, NamedPem> getter) {
+    private static @Nullable String file(
+            HostedDomain domain, OutputFields.Getter<HostedDomain.Identity, NamedPem> getter) {
         HostedDomain.Identity identity = domain.identity();
         NamedPem file = identity == null ? null : getter.of(identity);
         return file == null ? null : file.name();

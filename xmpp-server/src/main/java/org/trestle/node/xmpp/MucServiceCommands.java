@@ -8,25 +8,25 @@ import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.jitsi.JitsiInstallation;
 import org.trestle.xmpp.feature.jitsi.JitsiInstallations;
-import org.trestle.xmpp.feature.muc.store.RoomServices;
-import org.trestle.xmpp.feature.muc.store.RoomServices.Usage;
+import org.trestle.xmpp.feature.muc.store.MucServiceDomains;
+import org.trestle.xmpp.feature.muc.store.MucServiceDomains.Usage;
 
 /** The {@code xmpp muc} commands, which manage the domains of multi-user chat services (XEP-0045). */
 public final class MucServiceCommands {
-    private static final Fields<Usage> SERVICE = Fields.<Usage>of()
-            .with("domain", Schema.TEXT, Usage::domain)
-            .with("rooms", Schema.NUMBER, use -> (long) use.rooms())
-            .with("people", Schema.NUMBER, use -> (long) use.occupants());
+    private static final OutputFields<Usage> SERVICE = OutputFields.<Usage>of()
+            .with("domain", OutputSchema.TEXT, Usage::domain)
+            .with("rooms", OutputSchema.NUMBER, use -> (long) use.rooms())
+            .with("people", OutputSchema.NUMBER, use -> (long) use.occupants());
 
-    private static final Fields<List<Usage>> SERVICES = Fields.lines(
+    private static final OutputFields<List<Usage>> SERVICES = OutputFields.lines(
             "services",
             SERVICE,
             use -> use.domain() + ": " + use.rooms() + (use.rooms() == 1 ? " room, " : " rooms, ") + use.occupants()
@@ -68,7 +68,7 @@ public final class MucServiceCommands {
     }
 
     private boolean isMucService(String domain) {
-        return RoomServices.all(cluster.tables(), settings.domainNames()).contains(domain);
+        return MucServiceDomains.all(cluster.tables(), settings.domainNames()).contains(domain);
     }
 
     private Confirmation add(Request request) throws ConsoleException {
@@ -82,7 +82,7 @@ public final class MucServiceCommands {
             return Confirmation.of(domain + " is already a MUC service; nothing was changed");
         }
         DomainCommands.checkNotCallBridgeAddress(callBridges, settings, domain);
-        Await.appliedEverywhere(cluster, RoomServices.set(cluster.tables(), domain, true));
+        Await.appliedEverywhere(cluster, MucServiceDomains.set(cluster.tables(), domain, true));
         return Confirmation.of(domain + " is now a MUC service");
     }
 
@@ -99,13 +99,13 @@ public final class MucServiceCommands {
                                 + "\" removes it");
             }
         }
-        Await.appliedEverywhere(cluster, RoomServices.set(cluster.tables(), domain, false));
+        Await.appliedEverywhere(cluster, MucServiceDomains.set(cluster.tables(), domain, false));
         return Confirmation.of(
                 domain + " is no longer a MUC service; \"xmpp muc add " + domain + "\" restores it with its rooms");
     }
 
     private List<Usage> list(Request request) {
         ReadBarrier.await(cluster, request);
-        return RoomServices.usage(cluster.tables(), settings.domainNames());
+        return MucServiceDomains.usage(cluster.tables(), settings.domainNames());
     }
 }

@@ -6,16 +6,16 @@ import java.util.List;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.accounts.Operator;
-import org.trestle.auth.accounts.Operators;
+import org.trestle.auth.accounts.OperatorAccountStore;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 
@@ -26,22 +26,23 @@ import org.trestle.node.shell.ConsoleException;
 public final class OperatorCommands {
     private static final String PASSWORD_FILE = "--password-file";
 
-    private static final Fields<Operator> OPERATOR = Fields.<Operator>of()
-            .with("name", Schema.TEXT, Operator::name)
-            .with("role", Schema.TEXT, operator -> operator.role().label());
+    private static final OutputFields<Operator> OPERATOR = OutputFields.<Operator>of()
+            .with("name", OutputSchema.TEXT, Operator::name)
+            .with("role", OutputSchema.TEXT, operator -> operator.role().label());
 
-    private static final Fields<List<Operator>> OPERATORS = Fields.lines(
+    private static final OutputFields<List<Operator>> OPERATORS = OutputFields.lines(
             "users",
             OPERATOR,
             operator -> operator.name() + " (" + operator.role().label() + ")",
             "no operator accounts; add one with \"user add <name> admin|audit|api\"");
 
     private final Cluster cluster;
-    private final Operators operators;
+    private final OperatorAccountStore operators;
     private final Accounts accounts;
     private final SharedSettings settings;
 
-    public OperatorCommands(Cluster cluster, Operators operators, Accounts accounts, SharedSettings settings) {
+    public OperatorCommands(
+            Cluster cluster, OperatorAccountStore operators, Accounts accounts, SharedSettings settings) {
         this.cluster = cluster;
         this.operators = operators;
         this.accounts = accounts;
@@ -107,7 +108,7 @@ public final class OperatorCommands {
 
     private static String name(Request request) throws ConsoleException {
         try {
-            return Operators.checked(request.argument(0));
+            return OperatorAccountStore.checked(request.argument(0));
         } catch (IllegalArgumentException notValid) {
             throw new ConsoleException(String.valueOf(notValid.getMessage()), notValid);
         }

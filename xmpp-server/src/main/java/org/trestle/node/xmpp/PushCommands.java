@@ -6,18 +6,18 @@ import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.policy.Setting;
 
 /** The {@code xmpp push} commands, which decide what push notifications (XEP-0357) reveal. */
 public final class PushCommands {
-    private static final Fields<Boolean> CONTENT =
-            Fields.<Boolean>of().with("Sender and text in notifications", "content", Schema.FLAG, included -> included);
+    private static final OutputFields<Boolean> CONTENT = OutputFields.<Boolean>of()
+            .with("Sender and text in notifications", "content", OutputSchema.FLAG, included -> included);
 
     private final Cluster cluster;
     private final SharedSettings settings;

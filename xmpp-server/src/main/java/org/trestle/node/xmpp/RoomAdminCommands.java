@@ -12,18 +12,18 @@ import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.PageOptions;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.xmpp.feature.muc.maintenance.RoomDirectory;
-import org.trestle.xmpp.feature.muc.maintenance.RoomDirectory.Details;
-import org.trestle.xmpp.feature.muc.maintenance.RoomDirectory.Member;
-import org.trestle.xmpp.feature.muc.maintenance.RoomDirectory.Page;
-import org.trestle.xmpp.feature.muc.maintenance.RoomDirectory.Part;
-import org.trestle.xmpp.feature.muc.maintenance.RoomDirectory.Summary;
+import org.trestle.xmpp.feature.muc.maintenance.OperatorRoomAdministration;
+import org.trestle.xmpp.feature.muc.maintenance.OperatorRoomAdministration.Details;
+import org.trestle.xmpp.feature.muc.maintenance.OperatorRoomAdministration.Member;
+import org.trestle.xmpp.feature.muc.maintenance.OperatorRoomAdministration.Page;
+import org.trestle.xmpp.feature.muc.maintenance.OperatorRoomAdministration.Part;
+import org.trestle.xmpp.feature.muc.maintenance.OperatorRoomAdministration.Summary;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
@@ -44,53 +44,53 @@ public final class RoomAdminCommands {
 
     private record Limits(int occupants, int persistentRooms) {}
 
-    private static final Fields<Summary> SUMMARY = Fields.<Summary>of()
-            .with("room", Schema.TEXT, Summary::address)
-            .with("bytes", Schema.NUMBER, Summary::bytes)
-            .with("occupants", Schema.NUMBER, room -> (long) room.occupants())
-            .with("persistent", Schema.FLAG, Summary::persistent)
-            .optional("creator", Schema.TEXT, Summary::creator)
-            .optional("name", Schema.TEXT, room -> room.name().isEmpty() ? null : room.name());
+    private static final OutputFields<Summary> SUMMARY = OutputFields.<Summary>of()
+            .with("room", OutputSchema.TEXT, Summary::address)
+            .with("bytes", OutputSchema.NUMBER, Summary::bytes)
+            .with("occupants", OutputSchema.NUMBER, room -> (long) room.occupants())
+            .with("persistent", OutputSchema.FLAG, Summary::persistent)
+            .optional("creator", OutputSchema.TEXT, Summary::creator)
+            .optional("name", OutputSchema.TEXT, room -> room.name().isEmpty() ? null : room.name());
 
-    private static final Fields<Page> PAGE = Fields.<Page>of()
-            .with("rooms", Schema.list(SUMMARY), Page::rooms)
-            .with("offset", Schema.NUMBER, page -> (long) page.offset())
-            .with("total", Schema.NUMBER, page -> (long) page.total())
+    private static final OutputFields<Page> PAGE = OutputFields.<Page>of()
+            .with("rooms", OutputSchema.list(SUMMARY), Page::rooms)
+            .with("offset", OutputSchema.NUMBER, page -> (long) page.offset())
+            .with("total", OutputSchema.NUMBER, page -> (long) page.total())
             .withText(RoomAdminCommands::text);
 
-    private static final Fields<Part> PART = Fields.<Part>of()
-            .with("table", Schema.TEXT, Part::table)
-            .with("rows", Schema.NUMBER, part -> (long) part.rows())
-            .with("bytes", Schema.NUMBER, Part::bytes);
+    private static final OutputFields<Part> PART = OutputFields.<Part>of()
+            .with("table", OutputSchema.TEXT, Part::table)
+            .with("rows", OutputSchema.NUMBER, part -> (long) part.rows())
+            .with("bytes", OutputSchema.NUMBER, Part::bytes);
 
-    private static final Fields<Member> MEMBER = Fields.<Member>of()
-            .with("jid", Schema.TEXT, Member::jid)
-            .with("affiliation", Schema.TEXT, Member::affiliation);
+    private static final OutputFields<Member> MEMBER = OutputFields.<Member>of()
+            .with("jid", OutputSchema.TEXT, Member::jid)
+            .with("affiliation", OutputSchema.TEXT, Member::affiliation);
 
-    private static final Fields<Occupant> OCCUPANT = Fields.<Occupant>of()
-            .with("nickname", Schema.TEXT, Occupant::nick)
-            .with("jid", Schema.TEXT, occupant -> occupant.jid().toString())
-            .with("role", Schema.TEXT, occupant -> occupant.role().value())
-            .with("presenceBytes", Schema.NUMBER, occupant -> (long) occupant.presence().length);
+    private static final OutputFields<Occupant> OCCUPANT = OutputFields.<Occupant>of()
+            .with("nickname", OutputSchema.TEXT, Occupant::nick)
+            .with("jid", OutputSchema.TEXT, occupant -> occupant.jid().toString())
+            .with("role", OutputSchema.TEXT, occupant -> occupant.role().value())
+            .with("presenceBytes", OutputSchema.NUMBER, occupant -> (long) occupant.presence().length);
 
-    private static final Fields<Details> DETAILS = Fields.<Details>of()
-            .with("room", Schema.TEXT, room -> room.summary().address())
-            .with("name", Schema.TEXT, Details::name)
-            .with("bytes", Schema.NUMBER, room -> room.summary().bytes())
-            .with("persistent", Schema.FLAG, room -> room.summary().persistent())
-            .optional("creator", Schema.TEXT, room -> room.summary().creator())
-            .with("public", Schema.FLAG, Details::listed)
-            .with("membersOnly", Schema.FLAG, Details::membersOnly)
-            .with("passwordProtected", Schema.FLAG, Details::passwordProtected)
-            .with("maxOccupants", Schema.NUMBER, room -> (long) room.maxOccupants())
-            .with("storage", Schema.list(PART), Details::parts)
-            .with("affiliations", Schema.list(MEMBER), Details::affiliations)
-            .with("occupants", Schema.list(OCCUPANT), Details::occupants)
+    private static final OutputFields<Details> DETAILS = OutputFields.<Details>of()
+            .with("room", OutputSchema.TEXT, room -> room.summary().address())
+            .with("name", OutputSchema.TEXT, Details::name)
+            .with("bytes", OutputSchema.NUMBER, room -> room.summary().bytes())
+            .with("persistent", OutputSchema.FLAG, room -> room.summary().persistent())
+            .optional("creator", OutputSchema.TEXT, room -> room.summary().creator())
+            .with("public", OutputSchema.FLAG, Details::listed)
+            .with("membersOnly", OutputSchema.FLAG, Details::membersOnly)
+            .with("passwordProtected", OutputSchema.FLAG, Details::passwordProtected)
+            .with("maxOccupants", OutputSchema.NUMBER, room -> (long) room.maxOccupants())
+            .with("storage", OutputSchema.list(PART), Details::parts)
+            .with("affiliations", OutputSchema.list(MEMBER), Details::affiliations)
+            .with("occupants", OutputSchema.list(OCCUPANT), Details::occupants)
             .withText(RoomAdminCommands::text);
 
-    private static final Fields<Limits> LIMITS = Fields.<Limits>of()
-            .with("Occupants per room", "occupants", Schema.NUMBER, limits -> (long) limits.occupants())
-            .with("Persistent rooms per account", "persistentRooms", Schema.NUMBER, limits ->
+    private static final OutputFields<Limits> LIMITS = OutputFields.<Limits>of()
+            .with("Occupants per room", "occupants", OutputSchema.NUMBER, limits -> (long) limits.occupants())
+            .with("Persistent rooms per account", "persistentRooms", OutputSchema.NUMBER, limits ->
                     (long) limits.persistentRooms());
 
     private final Cluster cluster;
@@ -142,8 +142,8 @@ public final class RoomAdminCommands {
                         (commands, request) -> commands.set(request, Setting.PERSISTENT_ROOMS, 0)));
     }
 
-    private RoomDirectory directory() {
-        return new RoomDirectory(cluster.tables());
+    private OperatorRoomAdministration directory() {
+        return new OperatorRoomAdministration(cluster.tables());
     }
 
     private Page list(Request request) throws ConsoleException {

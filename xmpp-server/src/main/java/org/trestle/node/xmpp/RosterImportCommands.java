@@ -18,11 +18,11 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ProgressReporter;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.feature.roster.RosterImport;
 import org.trestle.xmpp.jid.BareJid;
@@ -36,11 +36,11 @@ public final class RosterImportCommands {
     /** The maximum number of errors in text output. */
     private static final int MAX_ERRORS_SHOWN = 20;
 
-    private static final Fields<ImportResult> CONTACTS = Fields.<ImportResult>of()
-            .with("success", Schema.FLAG, ImportResult::success)
-            .with("rosters", Schema.NUMBER, ImportResult::rosters)
-            .with("unchanged", Schema.NUMBER, ImportResult::failed)
-            .with("errors", Schema.list(Schema.TEXT), ImportResult::errors)
+    private static final OutputFields<ImportResult> CONTACTS = OutputFields.<ImportResult>of()
+            .with("success", OutputSchema.FLAG, ImportResult::success)
+            .with("rosters", OutputSchema.NUMBER, ImportResult::rosters)
+            .with("unchanged", OutputSchema.NUMBER, ImportResult::failed)
+            .with("errors", OutputSchema.list(OutputSchema.TEXT), ImportResult::errors)
             .withText(ImportResult::text)
             .exit(contacts -> contacts.success() ? 0 : 1);
 

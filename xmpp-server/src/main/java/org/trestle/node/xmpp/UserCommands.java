@@ -10,7 +10,7 @@ import org.trestle.auth.accounts.AccountException;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.accounts.ImportPreview;
 import org.trestle.auth.accounts.ImportReport;
-import org.trestle.auth.prep.Prepared;
+import org.trestle.auth.prep.CredentialNormalizer;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CommandDefinition;
@@ -92,7 +92,7 @@ public final class UserCommands {
     /** Validates an account's JID, so that an invalid one is rejected before the password prompt. */
     private static String bareJid(String text) throws ConsoleException {
         try {
-            return Prepared.bareJid(text);
+            return CredentialNormalizer.bareJid(text);
         } catch (IllegalArgumentException notValid) {
             throw new ConsoleException(String.valueOf(notValid.getMessage()), notValid);
         }

@@ -5,8 +5,8 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.ImportPreview;
 import org.trestle.auth.accounts.ImportPreview.RowAction;
 import org.trestle.auth.accounts.ImportReport;
-import org.trestle.node.console.Fields;
-import org.trestle.node.console.Schema;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 
 /**
  * The output of a user import. It counts as a failure if any line was skipped.
@@ -14,29 +14,29 @@ import org.trestle.node.console.Schema;
  * @param preview the action for each row if the import was a dry run, and otherwise null
  */
 record UserImportResult(ImportReport report, @Nullable ImportPreview preview) {
-    private static final Fields<ImportReport.LineError> ERROR = Fields.<ImportReport.LineError>of()
-            .with("line", Schema.NUMBER, ImportReport.LineError::line)
-            .with("reason", Schema.TEXT, ImportReport.LineError::reason);
+    private static final OutputFields<ImportReport.LineError> ERROR = OutputFields.<ImportReport.LineError>of()
+            .with("line", OutputSchema.NUMBER, ImportReport.LineError::line)
+            .with("reason", OutputSchema.TEXT, ImportReport.LineError::reason);
 
-    private static final Fields<RowAction> ROW = Fields.<RowAction>of()
-            .with("line", Schema.NUMBER, RowAction::line)
-            .with("action", Schema.TEXT, UserImportResult::action)
-            .optional("jid", Schema.TEXT, RowAction::jid)
-            .optional("reason", Schema.TEXT, RowAction::reason);
+    private static final OutputFields<RowAction> ROW = OutputFields.<RowAction>of()
+            .with("line", OutputSchema.NUMBER, RowAction::line)
+            .with("action", OutputSchema.TEXT, UserImportResult::action)
+            .optional("jid", OutputSchema.TEXT, RowAction::jid)
+            .optional("reason", OutputSchema.TEXT, RowAction::reason);
 
-    private static final Fields<ImportPreview> PREVIEW = Fields.<ImportPreview>of()
-            .with("headingLine", Schema.NUMBER, ImportPreview::headingLine)
-            .with("addressColumn", Schema.NUMBER, ImportPreview::addressColumn)
-            .with("passwordColumn", Schema.NUMBER, ImportPreview::passwordColumn)
-            .with("rows", Schema.list(ROW), ImportPreview::rows);
+    private static final OutputFields<ImportPreview> PREVIEW = OutputFields.<ImportPreview>of()
+            .with("headingLine", OutputSchema.NUMBER, ImportPreview::headingLine)
+            .with("addressColumn", OutputSchema.NUMBER, ImportPreview::addressColumn)
+            .with("passwordColumn", OutputSchema.NUMBER, ImportPreview::passwordColumn)
+            .with("rows", OutputSchema.list(ROW), ImportPreview::rows);
 
-    static final Fields<UserImportResult> FIELDS = Fields.<UserImportResult>of()
-            .with("success", Schema.FLAG, UserImportResult::isComplete)
-            .with("added", Schema.NUMBER, result -> result.report().added())
-            .with("updated", Schema.NUMBER, result -> result.report().updated())
-            .with("unchanged", Schema.NUMBER, result -> result.report().unchanged())
-            .with("refused", Schema.NUMBER, result -> result.report().refused())
-            .with("errors", Schema.list(ERROR), result -> result.report().errors())
+    static final OutputFields<UserImportResult> FIELDS = OutputFields.<UserImportResult>of()
+            .with("success", OutputSchema.FLAG, UserImportResult::isComplete)
+            .with("added", OutputSchema.NUMBER, result -> result.report().added())
+            .with("updated", OutputSchema.NUMBER, result -> result.report().updated())
+            .with("unchanged", OutputSchema.NUMBER, result -> result.report().unchanged())
+            .with("refused", OutputSchema.NUMBER, result -> result.report().refused())
+            .with("errors", OutputSchema.list(ERROR), result -> result.report().errors())
             .optional("preview", PREVIEW, UserImportResult::preview)
             .withText(UserImportResult::text)
             .exit(result -> result.isComplete() ? 0 : 1);

@@ -10,9 +10,9 @@ import org.trestle.node.console.Capability;
 import org.trestle.node.console.CheckResult;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.DiagnosedFunction;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.Finding.Layer;
-import org.trestle.node.console.ServerFunction;
 import org.trestle.node.pki.IdentityLoader;
 import org.trestle.node.pki.NodeCertificates;
 import org.trestle.node.settings.SharedSettings;
@@ -55,7 +55,7 @@ public final class XmppCapability implements Capability {
 
     @Override
     public List<Finding> findings() {
-        Set<ServerFunction> all = Set.of(ServerFunction.LOGINS, ServerFunction.BRIDGES);
+        Set<DiagnosedFunction> all = Set.of(DiagnosedFunction.LOGINS, DiagnosedFunction.BRIDGES);
         if (!xmpp.enabled()) {
             return List.of(new Finding(Layer.SERVICE, all, "XMPP is disabled on this node", "run \"xmpp enable\""));
         }

@@ -16,9 +16,9 @@ import org.trestle.node.console.CheckResult;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
 import org.trestle.node.pki.IdentityLoader;
 import org.trestle.node.settings.HostedDomain;
 import org.trestle.node.settings.SharedSettings;
@@ -44,32 +44,40 @@ public final class XmppCommands {
             XmppControl.ServiceStatus serving,
             int maxSessions) {}
 
-    private static final Fields<Configuration> CONFIGURATION = Fields.<Configuration>of()
-            .with("Enabled", "enabled", Schema.FLAG, Configuration::enabled)
-            .with("Clustered", "clustered", Schema.FLAG, Configuration::clustered)
-            .with("Domain", "domain", Schema.TEXT, Configuration::domain)
+    private static final OutputFields<Configuration> CONFIGURATION = OutputFields.<Configuration>of()
+            .with("Enabled", "enabled", OutputSchema.FLAG, Configuration::enabled)
+            .with("Clustered", "clustered", OutputSchema.FLAG, Configuration::clustered)
+            .with("Domain", "domain", OutputSchema.TEXT, Configuration::domain)
             .with(
                     "Listening interfaces",
                     "listeningInterfaces",
-                    Schema.list(Schema.TEXT),
+                    OutputSchema.list(OutputSchema.TEXT),
                     shown -> shown.serving().listening())
-            .with("Key file", "keyFile", Schema.TEXT, shown -> shown.serving().keyFile())
+            .with(
+                    "Key file",
+                    "keyFile",
+                    OutputSchema.TEXT,
+                    shown -> shown.serving().keyFile())
             .with(
                     "Certificate file",
                     "certificateFile",
-                    Schema.TEXT,
+                    OutputSchema.TEXT,
                     shown -> shown.serving().certificateFile())
             .with(
                     "CA Bundle file",
                     "bundleFile",
-                    Schema.TEXT,
+                    OutputSchema.TEXT,
                     shown -> shown.serving().bundleFile())
             .with(
                     "Max sessions per user",
                     "maxSessionsPerUser",
-                    Schema.numberAs(XmppCommands::limit),
+                    OutputSchema.numberAs(XmppCommands::limit),
                     Configuration::maxSessions)
-            .with("STATUS", "status", Schema.TEXT, shown -> shown.serving().statusText());
+            .with(
+                    "STATUS",
+                    "status",
+                    OutputSchema.TEXT,
+                    shown -> shown.serving().statusText());
 
     /**
      * The result of {@code xmpp status}.
@@ -78,9 +86,9 @@ public final class XmppCommands {
      */
     private record Status(String text, @Nullable String nearlyFull, int exit) {}
 
-    private static final Fields<Status> STATUS_FIELDS = Fields.<Status>of()
-            .with("STATUS", "status", Schema.TEXT, Status::text)
-            .optional("Nearly full", "nearlyFull", Schema.TEXT, Status::nearlyFull)
+    private static final OutputFields<Status> STATUS_FIELDS = OutputFields.<Status>of()
+            .with("STATUS", "status", OutputSchema.TEXT, Status::text)
+            .optional("Nearly full", "nearlyFull", OutputSchema.TEXT, Status::nearlyFull)
             .exit(Status::exit);
 
     private final Cluster cluster;

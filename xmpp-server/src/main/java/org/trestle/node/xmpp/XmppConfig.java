@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.attempts.AnonymousLoginLimiter;
 import org.trestle.auth.attempts.AttemptLimits;
 import org.trestle.auth.attempts.FailureRate;
-import org.trestle.auth.cert.NameSource;
+import org.trestle.auth.cert.CertificateJidField;
 import org.trestle.node.config.ConfigurationException;
 import org.trestle.node.config.Options;
 import org.trestle.node.config.ProxyProtocolConfig;
@@ -53,7 +53,7 @@ public record XmppConfig(
             AttemptLimits attempts,
             AnonymousLoginLimiter.Limits anonymous,
             @Nullable Path authorities,
-            List<NameSource> certificateNames) {
+            List<CertificateJidField> certificateNames) {
         public Clients {
             certificateNames = List.copyOf(certificateNames);
         }
@@ -132,7 +132,7 @@ public record XmppConfig(
                 options.count(name, 1, MAX_COUNT), options.duration(name + "-recovery", shortest, MAX_RECOVERY));
     }
 
-    private static NameSource source(String word) {
-        return NameSource.valueOf(word.toUpperCase(Locale.ROOT).replace('-', '_'));
+    private static CertificateJidField source(String word) {
+        return CertificateJidField.valueOf(word.toUpperCase(Locale.ROOT).replace('-', '_'));
     }
 }

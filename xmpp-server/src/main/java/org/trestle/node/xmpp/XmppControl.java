@@ -3,7 +3,7 @@ package org.trestle.node.xmpp;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.node.cluster.XmppServiceToggle;
-import org.trestle.node.settings.NodeState;
+import org.trestle.node.settings.LocalNodeSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.server.DrainProgress;
 import org.trestle.xmpp.server.RedirectTargets;
@@ -21,12 +21,12 @@ public interface XmppControl extends XmppServiceToggle {
     void close() throws ConsoleException;
 
     /** Returns this node's local settings. */
-    NodeState state();
+    LocalNodeSettings state();
 
     /**
      * Saves and applies new settings, which may start or stop XMPP, change its addresses, or replace its certificate.
      */
-    void change(NodeState after) throws ConsoleException;
+    void change(LocalNodeSettings after) throws ConsoleException;
 
     @Override
     default boolean enabled() {

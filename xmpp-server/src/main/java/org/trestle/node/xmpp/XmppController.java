@@ -9,8 +9,8 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.node.pki.NodeCertificates;
 import org.trestle.node.pki.PkiException;
-import org.trestle.node.settings.NodeState;
-import org.trestle.node.settings.NodeStateManager;
+import org.trestle.node.settings.LocalNodeSettings;
+import org.trestle.node.settings.LocalNodeSettingsManager;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.server.DrainProgress;
@@ -31,7 +31,7 @@ public final class XmppController implements XmppControl {
             SharedSettings settings,
             NodeCertificates keys,
             XmppService service,
-            NodeStateManager changes) {}
+            LocalNodeSettingsManager changes) {}
 
     public XmppController(Dependencies dependencies) {
         this.dependencies = dependencies;
@@ -65,10 +65,10 @@ public final class XmppController implements XmppControl {
 
     /**
      * Reloads the certificates of all services, in case they have been renewed. Must be called on the thread of
-     * {@link NodeStateManager}.
+     * {@link LocalNodeSettingsManager}.
      */
     public void renew() {
-        NodeState.Certificate newer = dependencies.keys().installRenewed(state());
+        LocalNodeSettings.Certificate newer = dependencies.keys().installRenewed(state());
         dependencies.changes().runMonitored("certificate-renewal", () -> {
             if (newer != null) {
                 dependencies.changes().saveAndApply(state().withCertificate(newer), () -> {});
@@ -78,14 +78,14 @@ public final class XmppController implements XmppControl {
     }
 
     @Override
-    public NodeState state() {
+    public LocalNodeSettings state() {
         return dependencies.changes().current();
     }
 
     @Override
-    public void change(NodeState after) throws ConsoleException {
+    public void change(LocalNodeSettings after) throws ConsoleException {
         dependencies.changes().runAndWait(() -> {
-            NodeState before = state();
+            LocalNodeSettings before = state();
             if (!after.equals(before)) {
                 prepare(after);
                 dependencies.changes().saveAndApply(after, () -> applyState(before, after));
@@ -95,7 +95,7 @@ public final class XmppController implements XmppControl {
         });
     }
 
-    private void prepare(NodeState after) throws ConsoleException {
+    private void prepare(LocalNodeSettings after) throws ConsoleException {
         try {
             if (!Objects.equals(after.certificate(), state().certificate())) {
                 dependencies.keys().load(after);
@@ -106,7 +106,7 @@ public final class XmppController implements XmppControl {
         dependencies.service().listening(after);
     }
 
-    private void applyState(NodeState before, NodeState after) throws ConsoleException {
+    private void applyState(LocalNodeSettings before, LocalNodeSettings after) throws ConsoleException {
         try {
             if (!after.enabled() || !after.listen().equals(before.listen())) {
                 dependencies.service().stop();

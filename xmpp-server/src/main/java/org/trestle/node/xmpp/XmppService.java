@@ -20,7 +20,7 @@ import org.trestle.node.config.NodeConfig;
 import org.trestle.node.console.Await;
 import org.trestle.node.ports.ListenAddresses;
 import org.trestle.node.ports.PortCheck;
-import org.trestle.node.settings.NodeState;
+import org.trestle.node.settings.LocalNodeSettings;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.xmpp.XmppControl.ServiceStatus;
@@ -31,7 +31,7 @@ import org.trestle.xmpp.server.DrainProgress;
 import org.trestle.xmpp.server.RedirectTargets;
 import org.trestle.xmpp.server.XmppServer;
 import org.trestle.xmpp.stanza.Iq;
-import org.trestle.xmpp.stream.c2s.WebStreams;
+import org.trestle.xmpp.stream.c2s.WebSocketBoshAcceptor;
 import org.trestle.xmpp.xml.Element;
 
 /**
@@ -55,7 +55,7 @@ public final class XmppService {
     }
 
     /** Returns the ports that XMPP needs; none if it is disabled. */
-    public static List<PortCheck.Port> ports(NodeConfig config, NodeState state) throws ConsoleException {
+    public static List<PortCheck.Port> ports(NodeConfig config, LocalNodeSettings state) throws ConsoleException {
         if (!state.enabled()) {
             return List.of();
         }
@@ -67,7 +67,7 @@ public final class XmppService {
         return ports;
     }
 
-    private static ListenAddresses listening(NodeConfig config, NodeState state) throws ConsoleException {
+    private static ListenAddresses listening(NodeConfig config, LocalNodeSettings state) throws ConsoleException {
         return ListenAddresses.of(
                 state.listen().isEmpty() ? List.of(config.listen().address()) : state.listen());
     }
@@ -77,11 +77,11 @@ public final class XmppService {
     }
 
     /** Returns the addresses on which XMPP listens with these settings. */
-    ListenAddresses listening(NodeState state) throws ConsoleException {
+    ListenAddresses listening(LocalNodeSettings state) throws ConsoleException {
         return listening(config, state);
     }
 
-    void start(NodeState state) throws ConsoleException {
+    void start(LocalNodeSettings state) throws ConsoleException {
         if (server != null) {
             return;
         }
@@ -171,7 +171,7 @@ public final class XmppService {
     }
 
     /** Returns the entry point for WebSocket and BOSH clients, or null if XMPP is not running. */
-    public @Nullable WebStreams web() {
+    public @Nullable WebSocketBoshAcceptor web() {
         XmppServer running = server;
         return running == null ? null : running.web();
     }
@@ -206,7 +206,8 @@ public final class XmppService {
     }
 
     /** Returns the status that the {@code xmpp} command shows. */
-    ServiceStatus status(NodeState state, ServerIdentity identity, SharedSettings settings, BooleanSupplier quorum) {
+    ServiceStatus status(
+            LocalNodeSettings state, ServerIdentity identity, SharedSettings settings, BooleanSupplier quorum) {
         List<String> listening =
                 state.listen().isEmpty() ? List.of(config.listen().address()) : state.listen();
         return new ServiceStatus(
@@ -218,7 +219,7 @@ public final class XmppService {
                 identity.bundleFile());
     }
 
-    private String statusText(NodeState state, SharedSettings settings, BooleanSupplier quorum) {
+    private String statusText(LocalNodeSettings state, SharedSettings settings, BooleanSupplier quorum) {
         String reason = failure;
         if (!state.enabled()) {
             return "XMPP server not running (disabled; \"xmpp enable\" starts it)";

@@ -9,8 +9,8 @@ import java.util.Optional;
 import javax.net.ssl.SSLException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.net.PortTls;
-import org.trestle.net.ServerKeys;
+import org.trestle.net.PortTlsContextSupplier;
+import org.trestle.net.SniKeyManager;
 import org.trestle.net.admission.HandshakeGate;
 import org.trestle.net.buffer.BufferBudgets;
 import org.trestle.node.config.NodeConfig;
@@ -37,8 +37,8 @@ public final class XmppSettingsFactory {
     private final ExternalServices services;
     private final LoginListener logins;
     private final BufferBudgets buffers;
-    private final PortTls clients;
-    private final PortTls components;
+    private final PortTlsContextSupplier clients;
+    private final PortTlsContextSupplier components;
 
     /**
      * Creates the TLS contexts. The keys may be replaced later, because each handshake looks them up.
@@ -49,7 +49,7 @@ public final class XmppSettingsFactory {
     public XmppSettingsFactory(
             NodeConfig node,
             XmppConfig config,
-            ServerKeys keys,
+            SniKeyManager keys,
             List<X509Certificate> authorities,
             ExternalServices services,
             LoginListener logins,
@@ -61,9 +61,10 @@ public final class XmppSettingsFactory {
         this.logins = logins;
         this.buffers = buffers;
         try {
-            this.clients =
-                    new PortTls(keys, node.tlsProvider(), provider -> XmppTls.forClients(keys, authorities, provider));
-            this.components = new PortTls(keys, node.tlsProvider(), provider -> XmppTls.forComponents(keys, provider));
+            this.clients = new PortTlsContextSupplier(
+                    keys, node.tlsProvider(), provider -> XmppTls.forClients(keys, authorities, provider));
+            this.components = new PortTlsContextSupplier(
+                    keys, node.tlsProvider(), provider -> XmppTls.forComponents(keys, provider));
             log.info("TLS provider: {}", node.tlsProvider().description());
         } catch (SSLException unusable) {
             throw new ConsoleException(

@@ -19,7 +19,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 
 /** Stores each blob as an object in an S3 bucket. The messages of its exceptions contain no credentials. */
 public final class S3BlobStore implements BlobStore {
@@ -75,7 +75,7 @@ public final class S3BlobStore implements BlobStore {
             }
             throw new IOException(
                     "the request to " + location + " failed: "
-                            + Failures.describe(Objects.requireNonNull(failure.getCause())),
+                            + FailureCauses.describe(Objects.requireNonNull(failure.getCause())),
                     failure);
         }
         if (response.statusCode() / 100 == 2) {

@@ -24,7 +24,7 @@ public final class RecordIds {
     private final Cipher decrypt;
     private final long hashSeed;
 
-    /** @param seed the cluster's secret random bytes, from which the AES key is taken; see {@code RecordHead.seed()} */
+    /** @param seed the cluster's secret random bytes, from which the AES key is taken; see {@code StoreRecordSequenceHead.seed()} */
     // ECB mode is safe here: each ID is a single block, and no two records encrypt the same plaintext.
     @SuppressWarnings("InsecureCryptoUsage")
     public RecordIds(byte[] seed) {

@@ -10,8 +10,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.Failures;
-import org.trestle.cluster.api.RecordHead;
+import org.trestle.cluster.api.FailureCauses;
+import org.trestle.cluster.api.StoreRecordSequenceHead;
 import org.trestle.cluster.api.Tables;
 import org.trestle.store.StoreException;
 import org.trestle.store.StoreOperation;
@@ -41,7 +41,7 @@ final class ArchiveShipper {
         try {
             return stage.toCompletableFuture().get(1, TimeUnit.MINUTES);
         } catch (ExecutionException | TimeoutException failure) {
-            throw new StoreException(StoreException.Reason.UNAVAILABLE, Failures.describe(failure));
+            throw new StoreException(StoreException.Reason.UNAVAILABLE, FailureCauses.describe(failure));
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
             throw new StoreException(StoreException.Reason.UNAVAILABLE, "this node is stopping");
@@ -52,7 +52,7 @@ final class ArchiveShipper {
      * Returns the sequence number of the last store operation that was copied to PostgreSQL. Throws if the database
      * belongs to another cluster, or lacks records that the nodes have already evicted.
      */
-    long shipped(SqlSession sql, RecordHead head, boolean lock) throws SQLException {
+    long shipped(SqlSession sql, StoreRecordSequenceHead head, boolean lock) throws SQLException {
         // Read the eviction horizon before the database's progress. In the opposite order, a concurrent eviction could
         // move the horizon past the progress, and the database would wrongly appear to have lost records.
         EvictionHorizon horizon = EvictionHorizon.of(tables);
@@ -71,7 +71,7 @@ final class ArchiveShipper {
      *
      * @param timeout the timeout for each deletion, which may remove a whole archive
      */
-    long shipBatch(PostgresDatabase database, RecordHead head, Duration timeout) throws SQLException {
+    long shipBatch(PostgresDatabase database, StoreRecordSequenceHead head, Duration timeout) throws SQLException {
         return database.transaction(sql -> {
             // Set timeouts so that PostgreSQL aborts the transaction of a paused node, which would otherwise hold the
             // row lock indefinitely.

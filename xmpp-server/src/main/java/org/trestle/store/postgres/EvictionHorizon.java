@@ -1,9 +1,9 @@
 package org.trestle.store.postgres;
 
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * The upper bounds of the archive records that the nodes may have evicted, so that only PostgreSQL holds them. New
@@ -17,7 +17,7 @@ import org.trestle.cluster.api.Tables;
 record EvictionHorizon(long time, long sequence, long version) {
     static final String KEY = "horizon";
 
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     static EvictionHorizon of(Tables tables) {
         Row row = tables.get(PostgresSettings.TABLE, KEY);

@@ -6,7 +6,7 @@ import java.time.temporal.ChronoUnit;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.RecordHead;
+import org.trestle.cluster.api.StoreRecordSequenceHead;
 import org.trestle.cluster.api.Tables;
 import org.trestle.store.replica.ReplicatedStore;
 
@@ -32,7 +32,7 @@ public final class PostgresAdministration implements PostgresControl {
             throw new RefusedException("a node still runs an older release; upgrade all nodes first");
         }
         EvictionHorizon horizon = EvictionHorizon.of(tables);
-        RecordHead head = store.head();
+        StoreRecordSequenceHead head = store.head();
         boolean inUse = PostgresSettings.of(tables) != null;
         ShippingProgress progress = run(settings.location(), sql -> {
             ShippingProgress found = ShippingProgress.read(sql, true);
@@ -69,7 +69,7 @@ public final class PostgresAdministration implements PostgresControl {
 
     @Override
     public Usage inspect(PostgresLocation location) throws RefusedException {
-        RecordHead head = store.head();
+        StoreRecordSequenceHead head = store.head();
         return run(location, sql -> {
             long backlog = head == null
                     ? 0

@@ -8,7 +8,7 @@ import java.sql.SQLException;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 import org.postgresql.ds.PGSimpleDataSource;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 
 /** A pool of connections to one database. Its methods block. Thread-safe. */
 final class PostgresDatabase implements AutoCloseable {
@@ -117,15 +117,15 @@ final class PostgresDatabase implements AutoCloseable {
      * instead of the timeout.
      */
     static String describe(Throwable failure) {
-        Throwable cause = Failures.cause(failure);
+        Throwable cause = FailureCauses.cause(failure);
         if (cause instanceof java.sql.BatchUpdateException batch && batch.getNextException() != null) {
             cause = batch.getNextException();
         } else if (cause instanceof java.sql.SQLTransientConnectionException && cause.getCause() != null) {
             cause = cause.getCause();
         }
         Throwable network = cause.getCause();
-        return Failures.describe(cause).lines().findFirst().orElse("").replaceFirst("\\.$", "")
-                + (network instanceof IOException ? " (" + Failures.describe(network) + ")" : "");
+        return FailureCauses.describe(cause).lines().findFirst().orElse("").replaceFirst("\\.$", "")
+                + (network instanceof IOException ? " (" + FailureCauses.describe(network) + ")" : "");
     }
 
     @Override

@@ -2,9 +2,9 @@ package org.trestle.store.postgres;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * The cluster's PostgreSQL settings, as stored in the replicated state.
@@ -17,7 +17,7 @@ public record PostgresSettings(PostgresLocation location, int keepDays) {
     static final String TABLE = "store-database";
     static final String KEY = "settings";
 
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     /** Returns the settings, or null if no database is configured. */
     public static @Nullable PostgresSettings of(Tables tables) {

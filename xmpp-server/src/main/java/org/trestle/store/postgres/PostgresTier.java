@@ -23,7 +23,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeRole;
-import org.trestle.cluster.api.RecordHead;
+import org.trestle.cluster.api.StoreRecordSequenceHead;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.time.Timers;
@@ -122,7 +122,7 @@ public final class PostgresTier implements ArchiveTier, AutoCloseable {
 
     /** Returns the number of store operations not yet copied to PostgreSQL, according to this node's latest check. */
     public long backlog() {
-        RecordHead head = store.head();
+        StoreRecordSequenceHead head = store.head();
         return head == null || !isConfigured() ? 0 : Math.max(0, head.sequence() - Math.max(0, shipped));
     }
 
@@ -220,7 +220,7 @@ public final class PostgresTier implements ArchiveTier, AutoCloseable {
      * Returns whether more work is waiting.
      */
     private boolean work(PostgresSettings settings, long now) throws SQLException {
-        RecordHead head = store.head();
+        StoreRecordSequenceHead head = store.head();
         boolean leads = cluster.status().role() == NodeRole.LEADER;
         boolean cleanupDue = leads && now - nextCleanupNanos >= 0;
         if (problem != null || cleanupDue || now - nextCheckNanos >= 0) {
@@ -259,7 +259,7 @@ public final class PostgresTier implements ArchiveTier, AutoCloseable {
         return behind;
     }
 
-    private void check(@Nullable RecordHead head) throws SQLException {
+    private void check(@Nullable StoreRecordSequenceHead head) throws SQLException {
         shipped = database()
                 .transaction(sql ->
                         head == null ? ShippingProgress.read(sql, false).shipped() : shipper.shipped(sql, head, false));
@@ -268,7 +268,7 @@ public final class PostgresTier implements ArchiveTier, AutoCloseable {
     @Override
     public CompletionStage<ArchivePage> query(
             ArchiveQuery query, Function<ArchiveQuery, CompletionStage<ArchivePage>> local) {
-        return RecentQueries.answer(
+        return LocalArchiveQueryResolver.answer(
                         query, local, () -> EvictionHorizon.of(tables).time())
                 .thenCompose(page -> page.isPresent()
                         ? CompletableFuture.completedFuture(page.get())
@@ -295,7 +295,7 @@ public final class PostgresTier implements ArchiveTier, AutoCloseable {
 
     /** Runs a read against PostgreSQL on a reader thread. Fails immediately while the database is known to be down. */
     private <T> CompletionStage<T> read(Read<T> read) {
-        RecordHead head = store.head();
+        StoreRecordSequenceHead head = store.head();
         try {
             return problem != null || head == null
                     ? CompletableFuture.failedFuture(unavailable())
@@ -305,7 +305,7 @@ public final class PostgresTier implements ArchiveTier, AutoCloseable {
         }
     }
 
-    private <T> T readNow(RecordHead head, Read<T> read) {
+    private <T> T readNow(StoreRecordSequenceHead head, Read<T> read) {
         try {
             for (int batches = 0; batches <= MAX_BATCHES_BEFORE_QUERY && problem == null; batches++) {
                 Optional<T> result = database().transaction(sql -> {

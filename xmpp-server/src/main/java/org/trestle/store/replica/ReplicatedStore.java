@@ -9,7 +9,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.RecordHead;
+import org.trestle.cluster.api.StoreRecordSequenceHead;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.TaskMonitor;
@@ -30,7 +30,7 @@ import org.trestle.store.sqlite.StoreTotals;
  * is incomplete or has failed. Thread-safe.
  */
 public final class ReplicatedStore implements Store, AutoCloseable {
-    private final StoreFeed feed;
+    private final CommittedRecordDispatcher feed;
     private final StoreWorker worker;
     private final Cluster cluster;
     private final Timers timers;
@@ -46,7 +46,7 @@ public final class ReplicatedStore implements Store, AutoCloseable {
      * @param feed delivers the store operations from the Raft state machine; the caller must close it after it has
      *     closed the cluster
      */
-    public ReplicatedStore(StoreFeed feed, Cluster cluster, Timers timers, MeterRegistry registry) {
+    public ReplicatedStore(CommittedRecordDispatcher feed, Cluster cluster, Timers timers, MeterRegistry registry) {
         this.feed = feed;
         this.worker = feed.worker;
         this.cluster = cluster;
@@ -75,7 +75,7 @@ public final class ReplicatedStore implements Store, AutoCloseable {
 
     @Override
     public StoreWrite write() {
-        return new LogWrite(this);
+        return new ReplicatedStoreWrite(this);
     }
 
     @Override
@@ -113,7 +113,7 @@ public final class ReplicatedStore implements Store, AutoCloseable {
     }
 
     private CompletionStage<ArchivePage> queryCopies(ArchiveQuery query) {
-        RecordHead head = head();
+        StoreRecordSequenceHead head = head();
         if (head != null) {
             return readAnywhere(head, copy -> copy.completeEngine().query(query), at -> rpc.query(at, query));
         }
@@ -131,8 +131,8 @@ public final class ReplicatedStore implements Store, AutoCloseable {
     public CompletionStage<KeyedPage> read(KeyQuery query) {
         // Read the owner's version first and the log position second, so that the records returned are at least as new
         // as the version.
-        long version = OwnerVersions.current(cluster.tables(), query.owner());
-        RecordHead head = head();
+        long version = ConditionalWriteVersions.current(cluster.tables(), query.owner());
+        StoreRecordSequenceHead head = head();
         if (head == null) {
             return CompletableFuture.completedFuture(new KeyedPage(query.owner(), version, 0, List.of(), true));
         }
@@ -142,7 +142,9 @@ public final class ReplicatedStore implements Store, AutoCloseable {
     }
 
     private <T> CompletionStage<T> readAnywhere(
-            RecordHead head, StoreTask<T> local, Function<RecordHead, CompletionStage<T>> remote) {
+            StoreRecordSequenceHead head,
+            StoreTask<T> local,
+            Function<StoreRecordSequenceHead, CompletionStage<T>> remote) {
         return meters.timeRead(
                 worker.submit(head.history(), head.sequence(), local).exceptionallyCompose(failure -> {
                     // Forward the failed read to another node, except in two cases: the record does not exist, or this
@@ -160,7 +162,7 @@ public final class ReplicatedStore implements Store, AutoCloseable {
      * Raft log. If the cluster has never stored anything, completes with {@code empty} instead.
      */
     public <T> CompletionStage<T> locally(StoreTask<T> task, T empty) {
-        RecordHead head = head();
+        StoreRecordSequenceHead head = head();
         return head == null
                 ? CompletableFuture.completedFuture(empty)
                 : worker.submit(head.history(), head.sequence(), task);
@@ -170,8 +172,9 @@ public final class ReplicatedStore implements Store, AutoCloseable {
      * Returns the position of the last store operation that this node has applied from the Raft log, or null if the
      * cluster has never stored anything.
      */
-    public @Nullable RecordHead head() {
-        return RecordHead.of(cluster.tables().get(RecordHead.TABLE, RecordHead.KEY));
+    public @Nullable StoreRecordSequenceHead head() {
+        return StoreRecordSequenceHead.of(
+                cluster.tables().get(StoreRecordSequenceHead.TABLE, StoreRecordSequenceHead.KEY));
     }
 
     public StoreHealth health() {
@@ -209,7 +212,7 @@ public final class ReplicatedStore implements Store, AutoCloseable {
      * complete replica, it fails and changes nothing.
      */
     public CompletionStage<Boolean> rebuild() {
-        RecordHead head = head();
+        StoreRecordSequenceHead head = head();
         return head == null ? CompletableFuture.completedFuture(false) : catchUp.rebuild(head);
     }
 

@@ -7,8 +7,8 @@ import java.util.function.Supplier;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
-import org.trestle.cluster.api.RecordHead;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.StoreRecordSequenceHead;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 
@@ -33,7 +33,7 @@ final class StoreAdmission implements AutoCloseable {
         this.limits = StoreLimits.DEFAULT;
         subscriptions = List.of(
                 tables.watch(StoreLimits.TABLE, (before, after) -> refresh()),
-                tables.watch(RecordHead.TABLE, (before, after) -> {
+                tables.watch(StoreRecordSequenceHead.TABLE, (before, after) -> {
                     if (before == null || after == null) {
                         refresh();
                     }
@@ -44,7 +44,8 @@ final class StoreAdmission implements AutoCloseable {
     private void refresh() {
         synchronized (this) {
             limits = StoreLimits.of(tables);
-            anyMemberLacksRoom = !tables.rows(RecordHead.TABLE, NO_ROOM).isEmpty();
+            anyMemberLacksRoom =
+                    !tables.rows(StoreRecordSequenceHead.TABLE, NO_ROOM).isEmpty();
         }
     }
 
@@ -61,7 +62,7 @@ final class StoreAdmission implements AutoCloseable {
         long withRoom = status.peers().stream()
                 .filter(peer -> peer.id().equals(status.self())
                         ? hasRoom
-                        : tables.get(RecordHead.TABLE, NO_ROOM + peer.id()) == null)
+                        : tables.get(StoreRecordSequenceHead.TABLE, NO_ROOM + peer.id()) == null)
                 .count();
         return withRoom > status.peers().size() / 2;
     }
@@ -79,13 +80,13 @@ final class StoreAdmission implements AutoCloseable {
                 .map(peer -> NO_ROOM + peer.id())
                 .toList();
         Change.Builder change = Change.of();
-        for (Row row : tables.rows(RecordHead.TABLE, NO_ROOM)) {
+        for (Row row : tables.rows(StoreRecordSequenceHead.TABLE, NO_ROOM)) {
             if (row.key().equals(own) ? hasRoom : !members.contains(row.key())) {
-                change.delete(RecordHead.TABLE, row.key());
+                change.delete(StoreRecordSequenceHead.TABLE, row.key());
             }
         }
-        if (!hasRoom && tables.get(RecordHead.TABLE, own) == null) {
-            change.put(RecordHead.TABLE, own, new byte[0]);
+        if (!hasRoom && tables.get(StoreRecordSequenceHead.TABLE, own) == null) {
+            change.put(StoreRecordSequenceHead.TABLE, own, new byte[0]);
         }
         Change built = change.build();
         return built.ops().isEmpty() ? CompletableFuture.completedFuture(null) : tables.commit(built);

@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.RecordHead;
+import org.trestle.cluster.api.StoreRecordSequenceHead;
 import org.trestle.cluster.time.Timers;
 import org.trestle.store.sqlite.OperationBatch;
 import org.trestle.store.sqlite.SequenceGap;
@@ -66,7 +66,7 @@ final class StoreCatchUp {
     }
 
     private void step() {
-        RecordHead head = worker.received();
+        StoreRecordSequenceHead head = worker.received();
         if (closed || !isNeeded()) {
             if (worker.health().isComplete()) {
                 LOG.info("the store of this node is complete");
@@ -96,7 +96,7 @@ final class StoreCatchUp {
      * Copies one batch of missed operations from another node. Completes with false if none are missing, so that only
      * local background work remains.
      */
-    private CompletionStage<Boolean> copyBatch(RecordHead head) {
+    private CompletionStage<Boolean> copyBatch(StoreRecordSequenceHead head) {
         return worker.submit(
                         head.history(),
                         0,
@@ -108,7 +108,7 @@ final class StoreCatchUp {
                                         worker.submit(head.history(), 0, copy -> store(copy, gap.get(), batch))));
     }
 
-    private static boolean store(LocalCopy copy, SequenceGap gap, OperationBatch batch) {
+    private static boolean store(LocalStoreReplica copy, SequenceGap gap, OperationBatch batch) {
         if (!gap.equals(copy.engine().firstGap())) {
             // Discard the batch: the gap has changed since the request, because the file was replaced or the Raft log
             // supplied the operations.
@@ -124,7 +124,7 @@ final class StoreCatchUp {
     }
 
     /** Discards this node's copy if another node has a complete one, and fails otherwise. */
-    CompletionStage<Boolean> rebuild(RecordHead head) {
+    CompletionStage<Boolean> rebuild(StoreRecordSequenceHead head) {
         CompletionStage<Boolean> found = CompletableFuture.completedFuture(false);
         for (NodeId peer : rpc.peers()) {
             found = found.thenCombine(

@@ -13,12 +13,12 @@ import java.util.HexFormat;
 import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.RecordHead;
+import org.trestle.cluster.api.StoreRecordSequenceHead;
 import org.trestle.cluster.disk.DurableFiles;
 import org.trestle.store.sqlite.SqliteEngine;
 
 /**
- * The directory that holds the store's SQLite files. Each file is named after its {@linkplain RecordHead#history
+ * The directory that holds the store's SQLite files. Each file is named after its {@linkplain StoreRecordSequenceHead#history
  * history}, the ID of one cluster's sequence of operations. A node that joins another cluster therefore starts a new
  * file, and finds its previous one again if the join is rolled back.
  */
@@ -43,7 +43,7 @@ final class StoreFiles {
         this.directory = directory;
     }
 
-    SqliteEngine open(RecordHead head) throws IOException, SQLException {
+    SqliteEngine open(StoreRecordSequenceHead head) throws IOException, SQLException {
         if (directory == null) {
             return SqliteEngine.open(null, head.seed());
         }
@@ -74,7 +74,7 @@ final class StoreFiles {
      * Writes a marker file when this node leaves its cluster with its data. When the store is first opened for
      * {@code next}, the marker causes the SQLite file of {@code current} to be renamed and reused.
      */
-    void noteFork(RecordHead current, RecordHead next) throws IOException {
+    void noteFork(StoreRecordSequenceHead current, StoreRecordSequenceHead next) throws IOException {
         if (directory != null) {
             create(directory);
             String fields = current.history() + " " + current.sequence() + " " + next.sequence() + "\n";

@@ -1,10 +1,10 @@
 package org.trestle.store.replica;
 
 import java.util.concurrent.CompletionStage;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * The cluster-wide retention and quotas of the store.
@@ -21,7 +21,7 @@ public record StoreLimits(int retentionDays, long archiveBytes, long keyedBytes,
     static final String TABLE = "store-limits";
 
     private static final String KEY = "limits";
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     public StoreLimits {
         if (retentionDays < 0 || archiveBytes <= 0 || keyedBytes <= 0 || totalBytes < 0 || reserveBytes < 0) {

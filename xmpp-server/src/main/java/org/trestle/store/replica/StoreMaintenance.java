@@ -7,7 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeRole;
-import org.trestle.cluster.api.RecordHead;
+import org.trestle.cluster.api.StoreRecordSequenceHead;
 import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
 import org.trestle.store.StoreOperation;
@@ -73,7 +73,7 @@ final class StoreMaintenance {
         if (closed) {
             return;
         }
-        RecordHead head = worker.received();
+        StoreRecordSequenceHead head = worker.received();
         if (head == null) {
             worker.checkDisk();
         }
@@ -101,7 +101,7 @@ final class StoreMaintenance {
      * Enforces the retention period and the archive quota. Completes with true if records were deleted, in which case
      * more may be due.
      */
-    private CompletionStage<Boolean> expire(RecordHead head) {
+    private CompletionStage<Boolean> expire(StoreRecordSequenceHead head) {
         if (!worker.health().isComplete()) {
             return CompletableFuture.completedFuture(false);
         }

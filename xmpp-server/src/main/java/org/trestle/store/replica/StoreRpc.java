@@ -12,9 +12,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.RecordHead;
+import org.trestle.cluster.api.StoreRecordSequenceHead;
 import org.trestle.store.ArchivePage;
 import org.trestle.store.ArchiveQuery;
 import org.trestle.store.KeyQuery;
@@ -122,10 +122,10 @@ final class StoreRpc {
     }
 
     static boolean isNotFound(Throwable failure) {
-        return Failures.cause(failure) instanceof StoreException known && known.reason() == Reason.NOT_FOUND;
+        return FailureCauses.cause(failure) instanceof StoreException known && known.reason() == Reason.NOT_FOUND;
     }
 
-    CompletionStage<ArchivePage> query(RecordHead head, ArchiveQuery query) {
+    CompletionStage<ArchivePage> query(StoreRecordSequenceHead head, ArchiveQuery query) {
         return askAny(
                 QUERY,
                 head.history(),
@@ -134,7 +134,7 @@ final class StoreRpc {
                 QueryCodec::readArchivePage);
     }
 
-    CompletionStage<KeyedPage> read(RecordHead head, KeyQuery query) {
+    CompletionStage<KeyedPage> read(StoreRecordSequenceHead head, KeyQuery query) {
         return askAny(
                 READ,
                 head.history(),
@@ -153,7 +153,7 @@ final class StoreRpc {
                 StoreRpc::readBatch);
     }
 
-    CompletionStage<StoreHealth> health(NodeId node, @Nullable RecordHead head) {
+    CompletionStage<StoreHealth> health(NodeId node, @Nullable StoreRecordSequenceHead head) {
         StoreEncoder request = new StoreEncoder(32).flag(head != null);
         if (head != null) {
             request.number(head.history()).number(head.sequence());

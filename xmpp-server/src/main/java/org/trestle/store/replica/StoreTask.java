@@ -6,5 +6,5 @@ import java.sql.SQLException;
 /** Work on the store's thread. It delays all other reads and writes, so it should take milliseconds at most. */
 @FunctionalInterface
 public interface StoreTask<T> {
-    T run(LocalCopy copy) throws IOException, SQLException;
+    T run(LocalStoreReplica copy) throws IOException, SQLException;
 }

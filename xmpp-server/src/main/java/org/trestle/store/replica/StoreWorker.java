@@ -15,8 +15,8 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.api.Failures;
-import org.trestle.cluster.api.RecordHead;
+import org.trestle.cluster.api.FailureCauses;
+import org.trestle.cluster.api.StoreRecordSequenceHead;
 import org.trestle.store.StoreException;
 import org.trestle.store.StoreOperation;
 import org.trestle.store.codec.OperationCodec;
@@ -70,7 +70,7 @@ final class StoreWorker {
             long history, long sequence, long deadline, StoreTask<T> task, CompletableFuture<T> result) {}
 
     private final StoreFiles files;
-    private final LocalCopy copy;
+    private final LocalStoreReplica copy;
     private final LongAdder operations = new LongAdder();
     private final ReentrantLock lock = new ReentrantLock();
     private final Condition hasWork = lock.newCondition();
@@ -85,7 +85,7 @@ final class StoreWorker {
     private boolean closed;
 
     private volatile long queuedBytes;
-    private volatile @Nullable RecordHead received;
+    private volatile @Nullable StoreRecordSequenceHead received;
     private volatile boolean failed;
 
     /**
@@ -100,7 +100,7 @@ final class StoreWorker {
 
     StoreWorker(StoreFiles files) {
         this.files = files;
-        this.copy = new LocalCopy(files);
+        this.copy = new LocalStoreReplica(files);
         this.health = copy.health(files.freeBytes());
     }
 
@@ -150,7 +150,7 @@ final class StoreWorker {
     }
 
     @Nullable
-    RecordHead received() {
+    StoreRecordSequenceHead received() {
         return received;
     }
 
@@ -167,10 +167,10 @@ final class StoreWorker {
      * is full. If the store has failed, blocking would stall the whole node, so the operations are dropped instead and
      * fetched from another node later.
      */
-    void receive(@Nullable RecordHead head, List<byte[]> records) {
+    void receive(@Nullable StoreRecordSequenceHead head, List<byte[]> records) {
         lock.lock();
         try {
-            RecordHead before = received;
+            StoreRecordSequenceHead before = received;
             if (head == null || before == null || before.history() != head.history()) {
                 // The node has switched to another Raft log, so discard the queued operations. If it switches back, the
                 // old log is replayed and delivers them again.
@@ -259,7 +259,7 @@ final class StoreWorker {
         List<SequencedOperation> batch = List.of();
         List<QueuedTask<?>> ready = new ArrayList<>();
         List<QueuedTask<?>> late = new ArrayList<>();
-        RecordHead head;
+        StoreRecordSequenceHead head;
         boolean stop;
         lock.lock();
         try {
@@ -309,7 +309,8 @@ final class StoreWorker {
         signalled = false;
     }
 
-    private void selectTasks(@Nullable RecordHead head, List<QueuedTask<?>> ready, List<QueuedTask<?>> late) {
+    private void selectTasks(
+            @Nullable StoreRecordSequenceHead head, List<QueuedTask<?>> ready, List<QueuedTask<?>> late) {
         long now = System.nanoTime();
         Iterator<QueuedTask<?>> queued = tasks.iterator();
         while (queued.hasNext() && ready.size() < TASKS_PER_ROUND) {
@@ -347,7 +348,7 @@ final class StoreWorker {
         } catch (IOException | SQLException | RuntimeException cause) {
             copy.readFailed(cause);
             LOG.debug("a task of the store failed", cause);
-            failure = unavailable("the store cannot be read: " + Failures.describe(cause));
+            failure = unavailable("the store cannot be read: " + FailureCauses.describe(cause));
         }
         // Publish the health before the result completes, so that the caller sees the task's effect on it.
         publishHealth();

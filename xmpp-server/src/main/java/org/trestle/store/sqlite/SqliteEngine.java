@@ -37,7 +37,7 @@ public final class SqliteEngine implements AutoCloseable {
                     .formatted(OperationRows.COLUMNS, "WHERE sequence > ?1 AND sequence <= ?2");
 
     private final SqliteDatabase database;
-    private final CopyProgress progress;
+    private final ReplicaProgress progress;
     private final ArchiveCatalog catalog;
     private final SqliteArchiveReader reader;
     private final ArchiveWriter writer;
@@ -50,7 +50,7 @@ public final class SqliteEngine implements AutoCloseable {
     private SqliteEngine(SqliteDatabase database, byte[] seed) throws SQLException {
         this.database = database;
         StoreSchema.migrate(database, StoreSchema.MIGRATIONS);
-        progress = new CopyProgress(database);
+        progress = new ReplicaProgress(database);
         catalog = new ArchiveCatalog(database);
         reader = new SqliteArchiveReader(database, catalog, new RecordIds(seed));
         writer = new ArchiveWriter(database, catalog, reader);
@@ -365,7 +365,7 @@ public final class SqliteEngine implements AutoCloseable {
     }
 
     private boolean needsRedo() {
-        return progress.redoAfter != CopyProgress.NO_REDO && progress.firstGap() == null;
+        return progress.redoAfter != ReplicaProgress.NO_REDO && progress.firstGap() == null;
     }
 
     /**
@@ -383,7 +383,7 @@ public final class SqliteEngine implements AutoCloseable {
                 delete(deletion.decode(), deletion.sequence());
             }
             progress.redoAfter = deletions.size() < REDO_BATCH
-                    ? CopyProgress.NO_REDO
+                    ? ReplicaProgress.NO_REDO
                     : deletions.get(REDO_BATCH - 1).sequence();
             changed = true;
         } else if (writer.hasDetached()) {

@@ -4,7 +4,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.sql.SQLException;
 import org.sqlite.SQLiteJDBCLoader;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.disk.DurableFiles;
 
 /**
@@ -34,7 +34,7 @@ final class SqliteLibrary {
                 }
             } catch (Exception | UnsatisfiedLinkError failure) {
                 throw new SQLException(
-                        "cannot load SQLite from " + parent + " (" + Failures.describe(failure)
+                        "cannot load SQLite from " + parent + " (" + FailureCauses.describe(failure)
                                 + "); set a writable directory that allows execution with TRESTLE_JAVA_OPTS=-D"
                                 + NATIVE_DIRECTORY_PROPERTY + "=DIR",
                         failure);

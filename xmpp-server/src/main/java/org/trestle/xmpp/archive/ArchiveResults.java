@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.store.ArchiveName;
 import org.trestle.store.ArchivePage;
 import org.trestle.store.ArchiveQuery;
@@ -131,7 +131,7 @@ public final class ArchiveResults {
 
     /** Returns the error for a read or write that the store has refused or could not complete. */
     public static StanzaError error(Throwable failure) {
-        if (!(Failures.cause(failure) instanceof StoreException refused)) {
+        if (!(FailureCauses.cause(failure) instanceof StoreException refused)) {
             return new StanzaError(
                     StanzaError.Type.WAIT,
                     Condition.INTERNAL_SERVER_ERROR,

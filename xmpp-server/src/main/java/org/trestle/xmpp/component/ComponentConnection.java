@@ -29,7 +29,7 @@ final class ComponentConnection extends Endpoint implements WriteListener {
     private final Components components;
     private final UnwrittenStanzas unwritten = new UnwrittenStanzas(memory());
     private final DuplicateFilter duplicateFilter = new DuplicateFilter(true);
-    private final ComponentSequence sequence;
+    private final ComponentStanzaSequence sequence;
     private int pings;
 
     /**
@@ -54,7 +54,7 @@ final class ComponentConnection extends Endpoint implements WriteListener {
         this.domain = domain;
         this.server = server;
         this.components = components;
-        this.sequence = new ComponentSequence(this, context().replication());
+        this.sequence = new ComponentStanzaSequence(this, context().replication());
         stream.watch(this);
     }
 
@@ -95,7 +95,7 @@ final class ComponentConnection extends Endpoint implements WriteListener {
         if (addressed instanceof Iq iq
                 && iq.isRequest()
                 && server.equals(iq.to())
-                && ComponentSequence.NAMESPACE.equals(iq.content().firstNamespace())) {
+                && ComponentStanzaSequence.NAMESPACE.equals(iq.content().firstNamespace())) {
             sequence.handleRequest(iq);
         } else {
             sequence.next();

@@ -9,8 +9,8 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.api.Attachment;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
@@ -87,7 +87,7 @@ public final class ComponentDrainer {
         return attachments(domain).stream().anyMatch(each -> !each.node().equals(cluster.self()));
     }
 
-    private List<Attachment> attachments(String domain) {
+    private List<ComponentConnectionEntry> attachments(String domain) {
         return cluster.directory().attachments(domain);
     }
 

@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.callbridge.HandshakeResult;
-import org.trestle.cluster.api.Attachment;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.xmpp.endpoint.Endpoint;
@@ -25,14 +25,14 @@ import org.trestle.xmpp.stream.LoginListener;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.XmppStream;
 import org.trestle.xmpp.stream.component.ComponentHandshakeResult;
-import org.trestle.xmpp.stream.component.ComponentHost;
+import org.trestle.xmpp.stream.component.ComponentStreamBackend;
 
 /**
  * Authenticates and registers the component connections of this node. A call bridge {@code cb1} connects as
  * {@code cb1.<a local domain>} with its own secret. Each of its connections, on any node, has a directory entry, and
  * the newest one is active.
  */
-public final class Components implements ComponentHost, AutoCloseable {
+public final class Components implements ComponentStreamBackend, AutoCloseable {
     /** The maximum number of connections of one component in the whole cluster. */
     public static final int MAX_CONNECTIONS = 32;
 
@@ -65,7 +65,7 @@ public final class Components implements ComponentHost, AutoCloseable {
         this.delivery = delivery;
         this.directorySubscription = cluster.directory().listen(new Directory.Listener() {
             @Override
-            public void detached(Attachment attachment, Directory.Cause cause) {
+            public void detached(ComponentConnectionEntry attachment, Directory.Cause cause) {
                 onDetached(attachment, cause);
             }
         });
@@ -192,7 +192,7 @@ public final class Components implements ComponentHost, AutoCloseable {
                         .thenRun(connection::removedFromDirectory));
     }
 
-    private void onDetached(Attachment attachment, Directory.Cause cause) {
+    private void onDetached(ComponentConnectionEntry attachment, Directory.Cause cause) {
         Endpoint endpoint = endpoints.get(attachment.connection());
         if (endpoint != null && cause != Directory.Cause.CLOSED) {
             endpoint.close(StreamError.of(

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
-import org.trestle.xmpp.endpoint.order.SenderOrder;
+import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.PeerPriorities;
 import org.trestle.xmpp.policy.SessionLimits;
@@ -290,7 +290,7 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
      * Returns the object that keeps the peer's stanzas in order when some are archived through the Raft log and others
      * are routed directly. Returns null if the endpoint has none.
      */
-    public @Nullable SenderOrder order() {
+    public @Nullable SenderStanzaSequencer order() {
         return null;
     }
 

@@ -12,7 +12,7 @@ public record EndpointContext(
         Timers timers,
         SessionMeters meters,
         LoginListener logins,
-        NodeReplication replication,
+        NodeReplicationStatus replication,
         PeerPriorities priorities,
         SessionMemory memory) {
 

@@ -4,7 +4,7 @@ import io.netty.channel.EventLoop;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.policy.MemoryLimits;
 import org.trestle.xmpp.stanza.Stanza;
-import org.trestle.xmpp.stream.BufferListener;
+import org.trestle.xmpp.stream.BufferUsageListener;
 
 /**
  * Accounts for the memory that one endpoint (a client session or a component connection) uses: the stanzas that it
@@ -29,7 +29,7 @@ public final class EndpointMemory {
 
     private final Endpoint endpoint;
     private final SessionMemory nodeMemory;
-    private StreamBuffers buffers;
+    private StreamBufferAccounting buffers;
 
     // The total memory size of all stanzas ever retained, and of all stanzas ever released. The difference between the
     // two totals is the current backlog.
@@ -58,15 +58,15 @@ public final class EndpointMemory {
     EndpointMemory(Endpoint endpoint, EventLoop loop, SessionMemory nodeMemory) {
         this.endpoint = endpoint;
         this.nodeMemory = nodeMemory;
-        this.buffers = new StreamBuffers(nodeMemory, loop, this::update);
+        this.buffers = new StreamBufferAccounting(nodeMemory, loop, this::update);
     }
 
     /**
      * Creates the listener that accounts for the buffers of the endpoint's next stream. The buffers of the previous
      * stream still count against the node's memory budgets until that stream has closed.
      */
-    BufferListener newStream() {
-        buffers = new StreamBuffers(nodeMemory, endpoint.loop(), this::update);
+    BufferUsageListener newStream() {
+        buffers = new StreamBufferAccounting(nodeMemory, endpoint.loop(), this::update);
         update();
         return buffers;
     }

@@ -37,7 +37,7 @@ public final class Endpoints {
     private final Set<String> expected = ConcurrentHashMap.newKeySet(2);
     private final AtomicLong modificationCount = new AtomicLong();
     private volatile Replicas replicas = NO_REPLICAS;
-    private volatile RemoteDomains remoteDomains = RemoteDomains.NONE;
+    private volatile FederationGateway remoteDomains = FederationGateway.NONE;
     private volatile ToIntFunction<String> lastCommitted = session -> 0;
     private volatile BiConsumer<EventLoop, Runnable> logOrder = EventLoop::execute;
     private volatile Consumer<Endpoint> removed = endpoint -> {};
@@ -146,13 +146,13 @@ public final class Endpoints {
      * Sets the route to other XMPP servers (federation). The federation's event loop is added to {@link #loops},
      * because it also sends stanzas to other cluster nodes.
      */
-    public void remoteDomains(RemoteDomains federation, EventLoop loop) {
+    public void remoteDomains(FederationGateway federation, EventLoop loop) {
         byLoop.computeIfAbsent(loop, first -> new HashSet<>());
         remoteDomains = federation;
     }
 
     /** Returns the interface through which stanzas are sent to other XMPP servers. */
-    public RemoteDomains remoteDomains() {
+    public FederationGateway remoteDomains() {
         return remoteDomains;
     }
 

@@ -18,7 +18,7 @@ import org.trestle.xmpp.form.DataForm;
  * modified while features are installed and is read-only afterwards.
  */
 public final class DiscoRegistry {
-    private final Map<Scope, Set<String>> namespaces = new EnumMap<>(Scope.class);
+    private final Map<IqHandlerScope, Set<String>> namespaces = new EnumMap<>(IqHandlerScope.class);
     private final List<DiscoInfo.Identity> identities = new ArrayList<>();
     private final List<Function<String, List<DiscoInfo.Identity>>> ofDomains = new ArrayList<>();
     private final List<Supplier<@Nullable DataForm>> forms = new ArrayList<>();
@@ -26,21 +26,21 @@ public final class DiscoRegistry {
     private final List<Function<String, List<DiscoInfo.Item>>> items = new ArrayList<>();
     private final Map<String, BooleanSupplier> conditionalFeatures = new HashMap<>();
     private final List<Function<String, @Nullable DiscoInfo>> ofAccounts = new ArrayList<>();
-    private @Nullable AccountNodeProvider accountNodes;
+    private @Nullable AccountDiscoNodeProvider accountNodes;
 
     DiscoRegistry() {
-        for (Scope scope : Scope.values()) {
+        for (IqHandlerScope scope : IqHandlerScope.values()) {
             namespaces.put(scope, new TreeSet<>());
         }
     }
 
     /** Adds a namespace to the disco#info features of the server or of accounts, depending on {@code scope}. */
-    public void feature(String namespace, Scope scope) {
+    public void feature(String namespace, IqHandlerScope scope) {
         features(scope).add(namespace);
     }
 
     /** Returns the announced namespaces, sorted. */
-    public Set<String> features(Scope scope) {
+    public Set<String> features(IqHandlerScope scope) {
         Set<String> announced = namespaces.get(scope);
         if (announced == null) {
             throw new IllegalStateException("no scope " + scope);
@@ -67,7 +67,7 @@ public final class DiscoRegistry {
      */
     public DiscoInfo account(String jid, DiscoInfo.Identity identity) {
         List<DiscoInfo.Identity> all = new ArrayList<>(List.of(identity));
-        Set<String> features = new TreeSet<>(features(Scope.ACCOUNT));
+        Set<String> features = new TreeSet<>(features(IqHandlerScope.ACCOUNT));
         for (Function<String, @Nullable DiscoInfo> each : ofAccounts) {
             DiscoInfo added = each.apply(jid);
             if (added != null) {
@@ -79,7 +79,7 @@ public final class DiscoRegistry {
     }
 
     /** Sets the provider that answers service discovery requests about the PEP nodes of accounts. */
-    public void accountNodes(AccountNodeProvider provider) {
+    public void accountNodes(AccountDiscoNodeProvider provider) {
         accountNodes = provider;
     }
 
@@ -87,7 +87,7 @@ public final class DiscoRegistry {
      * Returns the provider that answers service discovery requests about the PEP nodes of accounts, or null if none is
      * installed.
      */
-    public @Nullable AccountNodeProvider accountNodes() {
+    public @Nullable AccountDiscoNodeProvider accountNodes() {
         return accountNodes;
     }
 
@@ -129,7 +129,7 @@ public final class DiscoRegistry {
                 now.add(content);
             }
         }
-        Set<String> features = new TreeSet<>(features(Scope.SERVER));
+        Set<String> features = new TreeSet<>(features(IqHandlerScope.SERVER));
         conditionalFeatures.forEach((namespace, condition) -> {
             if (condition.getAsBoolean()) {
                 features.add(namespace);

@@ -6,13 +6,13 @@ import java.util.List;
 public interface Feature {
 
     /** Identifies the specification, for the list of supported protocols. */
-    FeatureInfo info();
+    ImplementedSpecification info();
 
     /**
      * Returns all specifications that the feature implements. Most features implement one; a feature lists several if
      * they share one implementation.
      */
-    default List<FeatureInfo> implemented() {
+    default List<ImplementedSpecification> implemented() {
         return List.of(info());
     }
 

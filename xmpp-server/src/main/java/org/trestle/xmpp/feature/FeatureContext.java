@@ -14,9 +14,9 @@ import org.trestle.xmpp.route.DomainService;
 import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.InlineBindHandler;
+import org.trestle.xmpp.session.PreSessionStreamHooks;
 import org.trestle.xmpp.session.PresenceRules;
 import org.trestle.xmpp.session.SessionWakeup;
-import org.trestle.xmpp.session.StreamFeatures;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.xml.Element;
@@ -29,10 +29,10 @@ public interface FeatureContext {
      *
      * @throws IllegalStateException if another feature has already registered one
      */
-    void iq(Iq.Type type, String name, String namespace, Scope scope, IqHandler handler);
+    void iq(Iq.Type type, String name, String namespace, IqHandlerScope scope, IqHandler handler);
 
     /** Announces a namespace in the service discovery information of the server or of accounts (XEP-0030). */
-    void disco(String namespace, Scope scope);
+    void disco(String namespace, IqHandlerScope scope);
 
     /** Returns the service discovery information of the server and its accounts. */
     DiscoRegistry discovery();
@@ -71,7 +71,7 @@ public interface FeatureContext {
 
     /**
      * Registers a predicate that identifies the accounts of programs that calls depend on, such as the Jitsi focus; see
-     * {@link StreamFeatures#isInfrastructure}.
+     * {@link PreSessionStreamHooks#isInfrastructure}.
      */
     void markEssential(Predicate<BareJid> accounts);
 
@@ -84,7 +84,7 @@ public interface FeatureContext {
     /** Whether a feature has {@linkplain #reserveDomains reserved} this domain. Thread-safe. */
     boolean isReserved(String domain);
 
-    /** Limits the resumption timeout of these accounts; see {@link StreamFeatures#needsShortResumption}. */
+    /** Limits the resumption timeout of these accounts; see {@link PreSessionStreamHooks#needsShortResumption}. */
     void useShortResumption(Predicate<BareJid> accounts);
 
     /**
@@ -138,7 +138,7 @@ public interface FeatureContext {
      *
      * @throws IllegalStateException if another feature has already installed them
      */
-    void presence(PresenceRules rules, InboundPresence inbound);
+    void presence(PresenceRules rules, InboundPresenceHandler inbound);
 
     /** Supplies the presence rules, which are available once all features are installed. */
     Supplier<PresenceRules> presence();
@@ -168,7 +168,7 @@ public interface FeatureContext {
     void undeliverable(UndeliverableMessageHandler handler);
 
     /** Returns the object through which features access the message archives and the offline messages of accounts. */
-    StoredMessages storedMessages();
+    MessageStorageHooks storedMessages();
 
     /**
      * Returns whether the account belongs to a program that calls depend on, such as the Jitsi focus; see

@@ -16,7 +16,7 @@ import org.trestle.xmpp.xml.Element;
 /** Maps IQ requests to their handlers, and rejects unknown requests (RFC 6120 8.4). Read-only after installation. */
 final class IqDispatcher {
 
-    private record Key(Iq.Type type, String name, String namespace, Scope scope) {}
+    private record Key(Iq.Type type, String name, String namespace, IqHandlerScope scope) {}
 
     private static final Element NOTHING = Element.of("nothing", "").build();
 
@@ -27,7 +27,7 @@ final class IqDispatcher {
         this.router = router;
     }
 
-    void add(Iq.Type type, String name, String namespace, Scope scope, IqHandler handler) {
+    void add(Iq.Type type, String name, String namespace, IqHandlerScope scope, IqHandler handler) {
         @Nullable IqHandler before = handlers.put(new Key(type, name, namespace, scope), handler);
         if (before != null) {
             throw new IllegalStateException(
@@ -35,7 +35,7 @@ final class IqDispatcher {
         }
     }
 
-    void dispatch(Iq iq, Scope scope, @Nullable StanzaSource requester) {
+    void dispatch(Iq iq, IqHandlerScope scope, @Nullable StanzaSource requester) {
         List<Element> children = iq.children();
         if (children.size() != 1) {
             request(iq, NOTHING, requester).refuse(StanzaError.of(Condition.BAD_REQUEST));
@@ -45,7 +45,7 @@ final class IqDispatcher {
         IqHandler handler = handlers.get(new Key(iq.type(), child.name(), child.namespace(), scope));
         if (handler == null) {
             request(iq, child, requester).refuse(StanzaError.of(Condition.SERVICE_UNAVAILABLE));
-        } else if (scope == Scope.ACCOUNT && iq.type() == Iq.Type.SET && requester != null) {
+        } else if (scope == IqHandlerScope.ACCOUNT && iq.type() == Iq.Type.SET && requester != null) {
             inOrder(handler, iq, child, requester);
         } else {
             handler.handle(request(iq, child, requester));

@@ -5,7 +5,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.DomainJid;
@@ -128,7 +128,7 @@ public final class SubdomainService implements DomainService {
 
     /** Converts the failure of a {@link FileServices} operation into the stanza error for the client. */
     public static StanzaError errorOf(Throwable failure) {
-        return Failures.cause(failure) instanceof StanzaErrorException refused
+        return FailureCauses.cause(failure) instanceof StanzaErrorException refused
                 ? refused.error()
                 : StanzaError.of(
                         StanzaError.Condition.RESOURCE_CONSTRAINT,

@@ -34,7 +34,7 @@ import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.xmpp.endpoint.EndpointContext;
 import org.trestle.xmpp.endpoint.Endpoints;
 import org.trestle.xmpp.federation.connect.ConnectionContext;
-import org.trestle.xmpp.federation.connect.ConnectionStep;
+import org.trestle.xmpp.federation.connect.ConnectionStepResult;
 import org.trestle.xmpp.federation.connect.EstablishedStream;
 import org.trestle.xmpp.federation.connect.OutboundConnector;
 import org.trestle.xmpp.federation.link.OutboundLinks;
@@ -246,14 +246,15 @@ public final class Federation implements FederationControl {
     }
 
     @Override
-    public CompletionStage<Optional<ConnectionStep>> probe(DomainPair pair, Consumer<ConnectionStep> steps) {
-        CompletableFuture<Optional<ConnectionStep>> result = new CompletableFuture<>();
+    public CompletionStage<Optional<ConnectionStepResult>> probe(
+            DomainPair pair, Consumer<ConnectionStepResult> steps) {
+        CompletableFuture<Optional<ConnectionStepResult>> result = new CompletableFuture<>();
         services.execute(() -> OutboundConnector.connect(
                 services.connections(),
                 pair,
                 new OutboundConnector.Listener() {
                     @Override
-                    public void step(ConnectionStep step) {
+                    public void step(ConnectionStepResult step) {
                         steps.accept(step);
                     }
 
@@ -264,7 +265,7 @@ public final class Federation implements FederationControl {
                     }
 
                     @Override
-                    public void failed(ConnectionStep step) {
+                    public void failed(ConnectionStepResult step) {
                         result.complete(Optional.of(step));
                     }
                 },

@@ -3,7 +3,7 @@ package org.trestle.xmpp.federation;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
-import org.trestle.xmpp.federation.connect.ConnectionStep;
+import org.trestle.xmpp.federation.connect.ConnectionStepResult;
 import org.trestle.xmpp.federation.policy.DomainPair;
 
 /** The interface through which commands inspect and test federation on a node. Thread-safe. */
@@ -17,7 +17,7 @@ public interface FederationControl {
      * @param steps receives the result of each connection step, on the event loop
      * @return the step that explains the failure, or empty if the peer has accepted this server
      */
-    CompletionStage<Optional<ConnectionStep>> probe(DomainPair pair, Consumer<ConnectionStep> steps);
+    CompletionStage<Optional<ConnectionStepResult>> probe(DomainPair pair, Consumer<ConnectionStepResult> steps);
 
     /** Returns whether a local domain is available to other servers. */
     boolean isFederated(String domain);

@@ -18,14 +18,14 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.budget.TaskMonitor;
-import org.trestle.net.AcceptGuard;
+import org.trestle.net.AcceptFailureBackoff;
 import org.trestle.net.Admission;
 import org.trestle.net.EventCounters;
+import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.OptionalTlsDetector;
 import org.trestle.net.SwitchableListener;
-import org.trestle.net.Transports;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.peer.PeerLogLimiter;
 import org.trestle.net.peer.ProxyProtocolHandler;
@@ -83,16 +83,16 @@ final class FederationPort {
         this.admission = new Admission(admissionLimit, MAX_UNAUTHENTICATED_PER_ADDRESS, arrivals);
         ServerBootstrap bootstrap = new ServerBootstrap()
                 .group(services.loop())
-                .channel(Transports.serverChannel(group))
-                .option(ChannelOption.SO_BACKLOG, AcceptGuard.BACKLOG)
-                .option(ChannelOption.RECVBUF_ALLOCATOR, AcceptGuard.batches())
+                .channel(NettyTransportSelector.serverChannel(group))
+                .option(ChannelOption.SO_BACKLOG, AcceptFailureBackoff.BACKLOG)
+                .option(ChannelOption.RECVBUF_ALLOCATOR, AcceptFailureBackoff.batches())
                 .option(ChannelOption.SO_REUSEADDR, true)
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
                 .handler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel listening) {
-                        listening.pipeline().addLast(new AcceptGuard(arrivals));
+                        listening.pipeline().addLast(new AcceptFailureBackoff(arrivals));
                     }
                 })
                 .childHandler(new ChannelInitializer<Channel>() {
@@ -129,7 +129,7 @@ final class FederationPort {
                                     ? null
                                     : "cannot listen for servers on port "
                                             + settings.addresses().get(0).getPort() + ": "
-                                            + Failures.cause(failed).getMessage();
+                                            + FailureCauses.cause(failed).getMessage();
                             return null;
                         },
                         services::execute);

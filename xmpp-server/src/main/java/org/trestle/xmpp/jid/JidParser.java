@@ -5,8 +5,8 @@ import java.util.Locale;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.prep.FreeText;
-import org.trestle.auth.prep.Prepared;
+import org.trestle.auth.prep.CredentialNormalizer;
+import org.trestle.auth.prep.OpaqueStringProfile;
 import org.trestle.auth.prep.UnicodeDomain;
 
 /**
@@ -74,7 +74,7 @@ final class JidParser {
         if (ascii) {
             return upper ? part.toLowerCase(Locale.ROOT) : part;
         }
-        return enforced(Prepared::username, part, "local part");
+        return enforced(CredentialNormalizer::username, part, "local part");
     }
 
     /**
@@ -86,7 +86,7 @@ final class JidParser {
         for (int i = 0; i < part.length(); i++) {
             char c = part.charAt(i);
             if (c >= 0x7f) {
-                return enforced(FreeText::enforced, part, "resource");
+                return enforced(OpaqueStringProfile::enforced, part, "resource");
             }
             if (c < ' ') {
                 throw illegal("resource", "it has the character " + name(c));

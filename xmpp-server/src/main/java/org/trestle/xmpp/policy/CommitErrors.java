@@ -1,7 +1,7 @@
 package org.trestle.xmpp.policy;
 
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.StateFullException;
 import org.trestle.xmpp.stanza.StanzaError;
 
@@ -22,6 +22,6 @@ public final class CommitErrors {
      * Returns whether the commit failed because the replicated state is full, so that an immediate retry is pointless.
      */
     public static boolean isStateFull(@Nullable Throwable failed) {
-        return failed != null && Failures.cause(failed) instanceof StateFullException;
+        return failed != null && FailureCauses.cause(failed) instanceof StateFullException;
     }
 }

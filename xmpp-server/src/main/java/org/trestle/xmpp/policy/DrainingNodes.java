@@ -5,17 +5,17 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.UnreadableException;
+import org.trestle.cluster.api.UnreadableDataException;
+import org.trestle.cluster.api.VersionedEncoding;
 
 /** The nodes that are being drained. Each has a replicated row with the start time of its drain. Thread-safe. */
 public final class DrainingNodes {
     private static final String TABLE = "draining";
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     private final Tables tables;
 
@@ -39,7 +39,7 @@ public final class DrainingNodes {
     private static Instant since(Row row) {
         try {
             return FORMAT.read(row.value(), in -> Instant.ofEpochSecond(in.readLong()));
-        } catch (UnreadableException failure) {
+        } catch (UnreadableDataException failure) {
             return Instant.EPOCH; // The start time is unknown, but the node still counts as draining.
         }
     }

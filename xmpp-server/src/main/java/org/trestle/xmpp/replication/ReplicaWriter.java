@@ -55,7 +55,7 @@ final class ReplicaWriter implements StreamReplication {
     private final Deque<SoleCopy> soleCopies = new ArrayDeque<>(0);
     private Mode mode;
     private @Nullable DuplicateFilter duplicateFilter;
-    private @Nullable List<EarlyStanza> buffered;
+    private @Nullable List<StanzaAwaitingReplica> buffered;
     private @Nullable UnreplicatedStanzas withheld;
 
     // The Raft log position of the last stanza that was derived from the log and delivered to this session.
@@ -277,17 +277,17 @@ final class ReplicaWriter implements StreamReplication {
         if (buffered == null) {
             buffered = new ArrayList<>();
         }
-        buffered.add(new EarlyStanza(sent, origin.sequenceId(), origin.sequenceNumber()));
+        buffered.add(new StanzaAwaitingReplica(sent, origin.sequenceId(), origin.sequenceNumber()));
         session.memory().retain(sent.stanza());
     }
 
     @Override
     public List<UnacknowledgedQueue.SentStanza> drainBuffered() {
-        return removeBuffered().stream().map(EarlyStanza::sent).toList();
+        return removeBuffered().stream().map(StanzaAwaitingReplica::sent).toList();
     }
 
-    private List<EarlyStanza> removeBuffered() {
-        List<EarlyStanza> all = buffered == null ? List.of() : buffered;
+    private List<StanzaAwaitingReplica> removeBuffered() {
+        List<StanzaAwaitingReplica> all = buffered == null ? List.of() : buffered;
         buffered = null;
         all.forEach(each -> session.memory().release(each.sent().stanza()));
         return all;
@@ -311,7 +311,7 @@ final class ReplicaWriter implements StreamReplication {
         duplicateFilter = replica.duplicateFilter();
         lastLogIndex = replica.logIndex();
         lastIndexInEntry = replica.indexInEntry();
-        for (EarlyStanza each : EarlyStanza.inOrder(removeBuffered())) {
+        for (StanzaAwaitingReplica each : StanzaAwaitingReplica.inOrder(removeBuffered())) {
             if (each.sequenceNumber() == 0 || isNew(each.sender(), each.sequenceNumber())) {
                 stream.unacknowledged().add(each.sent());
             }

@@ -25,7 +25,7 @@ import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
-import org.trestle.xmpp.endpoint.NodeReplication;
+import org.trestle.xmpp.endpoint.NodeReplicationStatus;
 import org.trestle.xmpp.endpoint.SessionMemory;
 import org.trestle.xmpp.policy.PeerPriorities;
 import org.trestle.xmpp.policy.StreamManagementLimits;
@@ -38,7 +38,7 @@ import org.trestle.xmpp.sm.StreamReplication;
  * Replicates this node's resumable sessions to its standby, receives the replicas of other nodes, and fetches the state
  * of sessions that migrate here.
  */
-public final class SessionReplicator implements NodeReplication, AutoCloseable {
+public final class SessionReplicator implements NodeReplicationStatus, AutoCloseable {
     private static final String FETCH_SUBJECT = "session-copy";
     private static final String HOSTS_SUBJECT = "session-has";
     private static final int MAX_FETCH_ATTEMPTS = 4;

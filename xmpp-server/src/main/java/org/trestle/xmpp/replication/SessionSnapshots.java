@@ -26,7 +26,7 @@ final class SessionSnapshots {
                 stream.inbound().uncounted(),
                 session.get(SessionAttribute.ROSTER_VERSION),
                 session.get(SessionAttribute.MOTD_SENT),
-                QueryAttributes.add(attributes, session.query()),
+                UrlParameterAttributes.add(attributes, session.query()),
                 session.presence(),
                 session.presenceState().directed());
     }
@@ -59,7 +59,7 @@ final class SessionSnapshots {
             SessionContext context) {
         SessionState state = replica.state();
         Set<String> entries = new HashSet<>(state.attributes());
-        session.query(ResumableStream.resumedQuery(QueryAttributes.remove(entries), session.query()));
+        session.query(ResumableStream.resumedQuery(UrlParameterAttributes.remove(entries), session.query()));
         session.attributes().putEntries(entries);
         session.attributes().put(SessionAttribute.ROSTER_VERSION, state.rosterVersion());
         session.attributes().put(SessionAttribute.MOTD_SENT, state.motdSent());

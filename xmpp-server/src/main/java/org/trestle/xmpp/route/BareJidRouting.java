@@ -12,7 +12,7 @@ import org.trestle.xmpp.route.bus.RouteOutcome;
 import org.trestle.xmpp.route.bus.StanzaDropReason;
 import org.trestle.xmpp.route.delivery.StanzaBouncer;
 import org.trestle.xmpp.route.delivery.StanzaDispatcher;
-import org.trestle.xmpp.session.Availability;
+import org.trestle.xmpp.session.SessionAvailabilityCodec;
 import org.trestle.xmpp.stanza.CallSignals;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
@@ -27,7 +27,7 @@ final class BareJidRouting {
     private final StanzaDispatcher delivery;
     private final CarbonRouting carbons;
     private final RouteHooks hooks;
-    private final LocalServices services;
+    private final LocalStanzaHandler services;
     private final StanzaBouncer bounces;
     private final RouteMeters meters;
 
@@ -36,7 +36,7 @@ final class BareJidRouting {
             StanzaDispatcher delivery,
             CarbonRouting carbons,
             RouteHooks hooks,
-            LocalServices services,
+            LocalStanzaHandler services,
             StanzaBouncer bounces,
             RouteMeters meters) {
         this.directory = directory;
@@ -75,8 +75,8 @@ final class BareJidRouting {
     /** Delivers a call signal (XEP-0353) to every available resource, because clients do not ring for a carbon copy. */
     private void ringAll(BareJid account, Message message, Envelope envelope, @Nullable String excludedSession) {
         List<Binding> devices = directory.bindings(account.toString()).stream()
-                .filter(each ->
-                        Availability.isAvailable(each) && !each.session().equals(excludedSession))
+                .filter(each -> SessionAvailabilityCodec.isAvailable(each)
+                        && !each.session().equals(excludedSession))
                 .toList();
         RecipientMode mode = devices.size() == 1 ? RecipientMode.ONLY : RecipientMode.EACH;
         boolean sent = false;
@@ -84,7 +84,7 @@ final class BareJidRouting {
             sent |= delivery.deliverTo(device, mode, envelope);
         }
         if (sent) {
-            carbons.received(account, message, envelope, Availability::isAvailable);
+            carbons.received(account, message, envelope, SessionAvailabilityCodec::isAvailable);
         } else if (devices.isEmpty()) {
             storeOrBounce(account, message, envelope);
         } else {
@@ -100,7 +100,7 @@ final class BareJidRouting {
         int recipients = 0;
         for (int i = 0; i < bindings.size(); i++) {
             Binding binding = bindings.get(i);
-            int priority = Availability.priority(binding);
+            int priority = SessionAvailabilityCodec.priority(binding);
             if (priority < Math.max(0, highest) || binding.session().equals(excludedSession)) {
                 continue;
             }
@@ -114,7 +114,7 @@ final class BareJidRouting {
         boolean sent = false;
         for (int i = 0; i < bindings.size(); i++) {
             Binding binding = bindings.get(i);
-            if (Availability.priority(binding) == highest
+            if (SessionAvailabilityCodec.priority(binding) == highest
                     && !binding.session().equals(excludedSession)
                     && delivery.deliverTo(
                             binding, recipients == 1 ? RecipientMode.ONLY : RecipientMode.EACH, envelope)) {
@@ -126,7 +126,8 @@ final class BareJidRouting {
             return;
         }
         int deliveredPriority = highest;
-        carbons.received(account, message, envelope, binding -> Availability.priority(binding) == deliveredPriority);
+        carbons.received(
+                account, message, envelope, binding -> SessionAvailabilityCodec.priority(binding) == deliveredPriority);
     }
 
     /**
@@ -149,7 +150,7 @@ final class BareJidRouting {
         if (isRequest && envelope.source() != null && services.presence(presence, account, envelope.source())) {
             meters.count(RouteOutcome.SERVED);
         } else if (presence.type() == Presence.Type.ERROR
-                || !deliverToAll(account, envelope, Availability.MIN_PRIORITY)) {
+                || !deliverToAll(account, envelope, SessionAvailabilityCodec.MIN_PRIORITY)) {
             meters.dropped(
                     presence.type() == Presence.Type.ERROR
                             ? StanzaDropReason.ERROR_TO_NOBODY
@@ -161,7 +162,7 @@ final class BareJidRouting {
     private boolean deliverToAll(BareJid account, Envelope envelope, int lowest) {
         boolean sent = false;
         for (Binding binding : directory.bindings(account.toString())) {
-            if (Availability.isAvailable(binding) && Availability.priority(binding) >= lowest) {
+            if (SessionAvailabilityCodec.isAvailable(binding) && SessionAvailabilityCodec.priority(binding) >= lowest) {
                 sent |= delivery.deliverTo(binding, RecipientMode.EACH, envelope);
             }
         }

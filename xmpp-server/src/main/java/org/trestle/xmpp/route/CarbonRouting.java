@@ -10,7 +10,7 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.RecipientMode;
 import org.trestle.xmpp.route.delivery.StanzaDispatcher;
-import org.trestle.xmpp.session.Availability;
+import org.trestle.xmpp.session.SessionAvailabilityCodec;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Payload;
 
@@ -86,7 +86,7 @@ final class CarbonRouting {
                 : message;
         Payload content = null;
         for (Binding binding : bindings) {
-            if (Availability.wantsCarbons(binding) && !excluded.test(binding)) {
+            if (SessionAvailabilityCodec.wantsCarbons(binding) && !excluded.test(binding)) {
                 content = content == null ? copies.copy(marked, direction) : content;
                 if (content == null) {
                     return;
@@ -100,7 +100,7 @@ final class CarbonRouting {
 
     private static boolean isWanted(List<Binding> bindings) {
         for (int i = 0; i < bindings.size(); i++) {
-            if (Availability.wantsCarbons(bindings.get(i))) {
+            if (SessionAvailabilityCodec.wantsCarbons(bindings.get(i))) {
                 return true;
             }
         }

@@ -9,14 +9,14 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.route.bus.BusLink;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.Frame;
 import org.trestle.xmpp.route.bus.FrameCodec;
 import org.trestle.xmpp.route.bus.FrameType;
+import org.trestle.xmpp.route.bus.OtherNodeStanzaSource;
 import org.trestle.xmpp.route.bus.RecipientMode;
-import org.trestle.xmpp.route.bus.RemoteSource;
 import org.trestle.xmpp.route.bus.RouteMeters;
+import org.trestle.xmpp.route.bus.RoutingFrameSender;
 import org.trestle.xmpp.route.bus.StanzaDropReason;
 import org.trestle.xmpp.route.component.ComponentRouter;
 import org.trestle.xmpp.route.delivery.PresenceTracker;
@@ -31,7 +31,7 @@ import org.trestle.xmpp.stanza.Stanza;
  */
 final class FrameDispatcher {
     private final RouterDependencies dependencies;
-    private final BusLink link;
+    private final RoutingFrameSender link;
     private final Consumer<Envelope> router;
     private final StanzaDispatcher delivery;
     private final ComponentRouter components;
@@ -42,7 +42,7 @@ final class FrameDispatcher {
 
     FrameDispatcher(
             RouterDependencies dependencies,
-            BusLink link,
+            RoutingFrameSender link,
             Consumer<Envelope> router,
             StanzaDispatcher delivery,
             ComponentRouter components,
@@ -109,10 +109,11 @@ final class FrameDispatcher {
         }
     }
 
-    private void receiveStanza(NodeId node, Frame.RoutedStanza routed, RemoteSource.@Nullable Receipt receipt) {
+    private void receiveStanza(
+            NodeId node, Frame.RoutedStanza routed, OtherNodeStanzaSource.@Nullable Receipt receipt) {
         Stanza stanza = routed.stanza();
         StanzaSource source =
-                new RemoteSource(link, node, sourceOf(stanza), routed.session(), priorityOf(routed), receipt);
+                new OtherNodeStanzaSource(link, node, sourceOf(stanza), routed.session(), priorityOf(routed), receipt);
         Envelope envelope = new Envelope(stanza, source, routed.hops() + 1, routed.session(), routed.number());
         if (routed.recipient() == RecipientMode.ADDRESS) {
             router.accept(envelope);

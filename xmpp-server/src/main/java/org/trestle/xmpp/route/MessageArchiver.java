@@ -10,7 +10,7 @@ import org.trestle.xmpp.stanza.Message;
 public interface MessageArchiver {
     /**
      * Which deliveries of a message the archiver performs instead of the router. It performs them through
-     * {@link LogMessageRouter} when the message's log entry is applied.
+     * {@link CommittedMessageRouter} when the message's log entry is applied.
      */
     enum Takeover {
         /** The message is not archived. */

@@ -56,7 +56,7 @@ public final class RouteHooks {
 
     /**
      * The third stage, which builds carbon copies for the resources that want them (see
-     * {@link org.trestle.xmpp.session.Availability}).
+     * {@link org.trestle.xmpp.session.SessionAvailabilityCodec}).
      */
     @FunctionalInterface
     public interface CarbonBuilder {
@@ -78,7 +78,7 @@ public final class RouteHooks {
     private @Nullable CarbonBuilder carbons;
     private @Nullable MessageArchiver archiver;
     private Consumer<ClientSession> beforeLogDelivery = session -> {};
-    private volatile @Nullable LogMessageRouter logRouter;
+    private volatile @Nullable CommittedMessageRouter logRouter;
 
     /** Adds a filter, which is consulted if all earlier filters let a stanza pass. */
     public void filter(Filter hook) {
@@ -125,7 +125,7 @@ public final class RouteHooks {
         return beforeLogDelivery;
     }
 
-    void logRouter(LogMessageRouter router) {
+    void logRouter(CommittedMessageRouter router) {
         logRouter = router;
     }
 
@@ -135,8 +135,8 @@ public final class RouteHooks {
      *
      * @return false if none of the recipient's sessions, on any node, can receive the message
      */
-    public boolean routeFromLog(LogMessage message) {
-        LogMessageRouter router = logRouter;
+    public boolean routeFromLog(CommittedMessage message) {
+        CommittedMessageRouter router = logRouter;
         return router == null || router.route(message);
     }
 
@@ -145,7 +145,7 @@ public final class RouteHooks {
      * copy.
      */
     public static boolean hasRecipient(Message message, List<Binding> sessions) {
-        Predicate<Binding> recipients = LogMessageRouter.recipients(message, sessions);
+        Predicate<Binding> recipients = CommittedMessageRouter.recipients(message, sessions);
         for (int i = 0; i < sessions.size(); i++) {
             if (recipients.test(sessions.get(i))) {
                 return true;

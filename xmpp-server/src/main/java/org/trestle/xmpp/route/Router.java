@@ -19,19 +19,19 @@ import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.LocalDomains;
 import org.trestle.xmpp.route.MessageArchiver.Takeover;
-import org.trestle.xmpp.route.bus.BusLink;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.Frame;
 import org.trestle.xmpp.route.bus.FrameType;
 import org.trestle.xmpp.route.bus.RecipientMode;
 import org.trestle.xmpp.route.bus.RouteMeters;
 import org.trestle.xmpp.route.bus.RouteOutcome;
+import org.trestle.xmpp.route.bus.RoutingFrameSender;
 import org.trestle.xmpp.route.bus.StanzaDropReason;
 import org.trestle.xmpp.route.component.ComponentDelivery;
 import org.trestle.xmpp.route.component.ComponentRouter;
+import org.trestle.xmpp.route.delivery.CommittedMessageDispatcher;
 import org.trestle.xmpp.route.delivery.FailoverBuffer;
 import org.trestle.xmpp.route.delivery.FailoverRouter;
-import org.trestle.xmpp.route.delivery.LogDispatcher;
 import org.trestle.xmpp.route.delivery.PresenceTracker;
 import org.trestle.xmpp.route.delivery.RemoteBackpressure;
 import org.trestle.xmpp.route.delivery.ReturnedStanzaHandler;
@@ -56,11 +56,11 @@ public final class Router implements StanzaRouter {
     private final Directory directory;
 
     private final DomainClassifier domainClassifier;
-    private final LocalServices services;
+    private final LocalStanzaHandler services;
     private final RouteMeters meters;
     private final StanzaBouncer bounces;
     private final NodeBus bus;
-    private final BusLink link;
+    private final RoutingFrameSender link;
     private final PresenceTracker presenceTracker;
     private final StanzaDispatcher delivery;
     private final BareJidRouting bareJidRouting;
@@ -70,7 +70,7 @@ public final class Router implements StanzaRouter {
 
     private final ReturnedStanzaHandler returnedStanzas;
     private final FailoverRouter failover;
-    private final LogDispatcher logDispatcher;
+    private final CommittedMessageDispatcher logDispatcher;
     private final DeliveryPaths paths;
     private final Subscription subscription;
     private final Subscription bufferSubscription;
@@ -84,7 +84,10 @@ public final class Router implements StanzaRouter {
      * @param hooks the routing hooks of the features
      */
     public Router(
-            RouterDependencies dependencies, Predicate<String> isComponent, LocalServices services, RouteHooks hooks) {
+            RouterDependencies dependencies,
+            Predicate<String> isComponent,
+            LocalStanzaHandler services,
+            RouteHooks hooks) {
         this.dependencies = dependencies;
         directory = dependencies.cluster().directory();
         LocalDomains domains = dependencies.domains();
@@ -93,7 +96,7 @@ public final class Router implements StanzaRouter {
         domainClassifier = new DomainClassifier(domains, directory, isComponent, services.domains()::serves);
         meters = new RouteMeters(dependencies.registry());
         bounces = new StanzaBouncer(reply -> dispatch(new Envelope(reply, null, 0), null), meters);
-        link = new BusLink(dependencies.cluster().bus(), domains, meters);
+        link = new RoutingFrameSender(dependencies.cluster().bus(), domains, meters);
         presenceTracker = new PresenceTracker(dependencies, link, meters, domain -> !isLocalDomain(domain));
 
         FailoverBuffer failoverBuffer = new FailoverBuffer(
@@ -128,8 +131,9 @@ public final class Router implements StanzaRouter {
         returnedStanzas = new ReturnedStanzaHandler(
                 directory, domains, delivery, undelivered, bounces, meters, this::dispatch, components::isOwn);
         failover = new FailoverRouter(failoverBuffer, presenceTracker, link, undelivered, this::dispatch, meters);
-        logDispatcher = new LogDispatcher(dependencies, link, bounces, failover, meters, hooks.beforeLogDelivery());
-        hooks.logRouter(new LogMessageRouter(directory, hooks, logDispatcher));
+        logDispatcher = new CommittedMessageDispatcher(
+                dependencies, link, bounces, failover, meters, hooks.beforeLogDelivery());
+        hooks.logRouter(new CommittedMessageRouter(directory, hooks, logDispatcher));
         paths = new ClusterDeliveryPaths(dependencies.cluster(), hooks);
         subscription = directory.listen(presenceTracker);
         bufferSubscription = directory.listen(failoverBuffer);

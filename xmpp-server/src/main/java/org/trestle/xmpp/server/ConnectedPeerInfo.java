@@ -1,8 +1,8 @@
 package org.trestle.xmpp.server;
 
 import java.time.Instant;
-import org.trestle.cluster.api.Attachment;
 import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.Directory;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.jid.FullJid;
@@ -53,7 +53,7 @@ public record ConnectedPeerInfo(String jid, Role role, String address, boolean s
         if (endpoint instanceof ClientSession session) {
             return session.isDetached() ? Role.AWAY : Role.SESSION;
         }
-        Attachment active = directory.active(endpoint.address().domain());
+        ComponentConnectionEntry active = directory.active(endpoint.address().domain());
         return active != null && active.connection().equals(endpoint.id()) ? Role.ACTIVE : Role.STAND_BY;
     }
 }

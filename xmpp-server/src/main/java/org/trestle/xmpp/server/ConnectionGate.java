@@ -8,7 +8,7 @@ import java.util.concurrent.CompletionStage;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
-import org.trestle.xmpp.stream.c2s.WebStreams;
+import org.trestle.xmpp.stream.c2s.WebSocketBoshAcceptor;
 import org.trestle.xmpp.stream.transport.tcp.StreamServer;
 
 /**
@@ -23,7 +23,7 @@ final class ConnectionGate {
      * The client, component and HTTP listeners that the gate opens and closes. Listeners may be added to the lists
      * later.
      */
-    record Listeners(List<StreamServer> clients, List<StreamServer> components, WebStreams web) {}
+    record Listeners(List<StreamServer> clients, List<StreamServer> components, WebSocketBoshAcceptor web) {}
 
     private final Cluster cluster;
     private final StreamDrainer drainer;

@@ -2,7 +2,7 @@ package org.trestle.xmpp.server;
 
 import java.util.List;
 import org.trestle.xmpp.feature.Feature;
-import org.trestle.xmpp.feature.FeatureInfo;
+import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.feature.adhoc.AdHocFeature;
 import org.trestle.xmpp.feature.admin.AdminFeature;
 import org.trestle.xmpp.feature.bind.Bind2Feature;
@@ -27,7 +27,7 @@ import org.trestle.xmpp.feature.jitsi.metadata.RoomMetadataService;
 import org.trestle.xmpp.feature.jitsi.permissions.PermissionsService;
 import org.trestle.xmpp.feature.jitsi.polls.PollService;
 import org.trestle.xmpp.feature.jitsi.speakerstats.SpeakerStatsService;
-import org.trestle.xmpp.feature.last.LastFeature;
+import org.trestle.xmpp.feature.last.LastActivityFeature;
 import org.trestle.xmpp.feature.mam.AccountArchiveFeature;
 import org.trestle.xmpp.feature.muc.MucFeature;
 import org.trestle.xmpp.feature.muc.archive.ArchiveFeature;
@@ -74,7 +74,7 @@ public final class Features {
                 new VersionFeature(),
                 new CapsFeature(),
                 new TimeFeature(),
-                new LastFeature(),
+                new LastActivityFeature(),
                 new ContactFeature(),
                 new AdHocFeature(),
                 new AdminFeature(),
@@ -109,32 +109,34 @@ public final class Features {
     }
 
     /** Returns the specifications that are implemented without a feature, mostly in the stream layer. */
-    static List<FeatureInfo> ofStreams() {
+    static List<ImplementedSpecification> ofStreams() {
         return List.of(
-                new FeatureInfo("RFC 6120", "XMPP: Core", "2011-03", FeatureInfo.State.PARTIAL, "0.1"),
-                new FeatureInfo("RFC 7395", "An XMPP Subprotocol for WebSocket", "2014-10"),
-                new FeatureInfo("RFC 7590", "Use of TLS in XMPP", "2015-06"),
-                new FeatureInfo("XEP-0227", "Portable Import/Export Format for XMPP-IM Servers", "1.1"),
-                new FeatureInfo("XEP-0114", "Jabber Component Protocol", "1.6"),
-                new FeatureInfo(
+                new ImplementedSpecification(
+                        "RFC 6120", "XMPP: Core", "2011-03", ImplementedSpecification.State.PARTIAL, "0.1"),
+                new ImplementedSpecification("RFC 7395", "An XMPP Subprotocol for WebSocket", "2014-10"),
+                new ImplementedSpecification("RFC 7590", "Use of TLS in XMPP", "2015-06"),
+                new ImplementedSpecification("XEP-0227", "Portable Import/Export Format for XMPP-IM Servers", "1.1"),
+                new ImplementedSpecification("XEP-0114", "Jabber Component Protocol", "1.6"),
+                new ImplementedSpecification(
                         "XEP-0124",
                         "Bidirectional-streams Over Synchronous HTTP (BOSH)",
                         "1.11.2",
-                        FeatureInfo.State.PARTIAL,
+                        ImplementedSpecification.State.PARTIAL,
                         "0.1"),
-                new FeatureInfo("XEP-0206", "XMPP Over BOSH", "1.4"),
-                new FeatureInfo("XEP-0175", "Best Practices for Use of SASL ANONYMOUS", "1.2"),
-                new FeatureInfo("XEP-0178", "Best Practices for Use of SASL EXTERNAL with Certificates", "1.2"),
-                new FeatureInfo("XEP-0185", "Dialback Key Generation and Validation", "1.0"),
-                new FeatureInfo("XEP-0198", "Stream Management", "1.6.3"),
-                new FeatureInfo("XEP-0220", "Server Dialback", "1.1.1"),
-                new FeatureInfo("XEP-0288", "Bidirectional Server-to-Server Connections", "1.0.1"),
-                new FeatureInfo("XEP-0368", "SRV records for XMPP over TLS", "1.1.0"),
-                new FeatureInfo("XEP-0388", "Extensible SASL Profile", "1.0.4"),
-                new FeatureInfo("XEP-0440", "SASL Channel-Binding Type Capability", "1.0.0"),
-                new FeatureInfo("XEP-0474", "SASL SCRAM Downgrade Protection", "0.5.0"),
-                new FeatureInfo("XEP-0478", "Stream Limits Advertisement", "0.2.0"),
-                new FeatureInfo("XEP-0480", "SASL Upgrade Tasks", "0.2.0"),
-                new FeatureInfo("XEP-0484", "Fast Authentication Streamlining Tokens", "0.2.0"));
+                new ImplementedSpecification("XEP-0206", "XMPP Over BOSH", "1.4"),
+                new ImplementedSpecification("XEP-0175", "Best Practices for Use of SASL ANONYMOUS", "1.2"),
+                new ImplementedSpecification(
+                        "XEP-0178", "Best Practices for Use of SASL EXTERNAL with Certificates", "1.2"),
+                new ImplementedSpecification("XEP-0185", "Dialback Key Generation and Validation", "1.0"),
+                new ImplementedSpecification("XEP-0198", "Stream Management", "1.6.3"),
+                new ImplementedSpecification("XEP-0220", "Server Dialback", "1.1.1"),
+                new ImplementedSpecification("XEP-0288", "Bidirectional Server-to-Server Connections", "1.0.1"),
+                new ImplementedSpecification("XEP-0368", "SRV records for XMPP over TLS", "1.1.0"),
+                new ImplementedSpecification("XEP-0388", "Extensible SASL Profile", "1.0.4"),
+                new ImplementedSpecification("XEP-0440", "SASL Channel-Binding Type Capability", "1.0.0"),
+                new ImplementedSpecification("XEP-0474", "SASL SCRAM Downgrade Protection", "0.5.0"),
+                new ImplementedSpecification("XEP-0478", "Stream Limits Advertisement", "0.2.0"),
+                new ImplementedSpecification("XEP-0480", "SASL Upgrade Tasks", "0.2.0"),
+                new ImplementedSpecification("XEP-0484", "Fast Authentication Streamlining Tokens", "0.2.0"));
     }
 }

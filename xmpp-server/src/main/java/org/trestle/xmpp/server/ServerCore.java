@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.auth.sasl.SaslMechanisms;
-import org.trestle.cluster.api.Attachment;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.time.Timers;
@@ -31,7 +31,7 @@ import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.endpoint.order.DeliveryPaths;
 import org.trestle.xmpp.feature.ExternalServices;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FeatureHost;
+import org.trestle.xmpp.feature.FeatureDispatcher;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.federation.Federation;
 import org.trestle.xmpp.jid.DomainJid;
@@ -46,10 +46,10 @@ import org.trestle.xmpp.route.delivery.RouterDependencies;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.SessionContext;
 import org.trestle.xmpp.session.Sessions;
-import org.trestle.xmpp.session.binding.ClientStreamHost;
+import org.trestle.xmpp.session.binding.SessionBindingBackend;
+import org.trestle.xmpp.sm.EndedSessionHandledCounts;
 import org.trestle.xmpp.sm.ResumeHandler;
-import org.trestle.xmpp.sm.ResumptionHistory;
-import org.trestle.xmpp.sm.StreamManagers;
+import org.trestle.xmpp.sm.StreamManagerFactory;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.LoginListener;
@@ -122,14 +122,14 @@ final class ServerCore {
     private final LocalDomains domains;
     private final Endpoints endpoints = new Endpoints();
     private final PendingUnbinds unbinds;
-    private final FeatureHost features;
+    private final FeatureDispatcher features;
     private final GuestExpiry guests;
     private final GuestSessionCounter guestSessions;
     private final SessionMemory memory;
     private final Router router;
     private final EndpointContext context;
     private final FailoverCoordinator failover;
-    private final ClientStreamHost clientHost;
+    private final SessionBindingBackend clientHost;
     private final Sessions sessions;
     private final Components components;
     private final StreamDrainer drainer;
@@ -166,7 +166,7 @@ final class ServerCore {
                 timers,
                 dependencies.registry());
         RouteHooks hooks = new RouteHooks();
-        features = new FeatureHost(
+        features = new FeatureDispatcher(
                 Features.all(), services, hooks, new DeferredRouter(), connected, dependencies.product());
         PeerPriorities priorities =
                 new PeerPriorities(dependencies.accounts(), domains, names::isComponent, features::isInfrastructure);
@@ -204,9 +204,9 @@ final class ServerCore {
                 replicator,
                 priorities,
                 memory);
-        ResumptionHistory history =
-                new ResumptionHistory(dependencies.limits().management().remembered());
-        StreamManagers streamManagers = new StreamManagers(
+        EndedSessionHandledCounts history =
+                new EndedSessionHandledCounts(dependencies.limits().management().remembered());
+        StreamManagerFactory streamManagers = new StreamManagerFactory(
                 context,
                 router.failover(),
                 history,
@@ -218,7 +218,7 @@ final class ServerCore {
                 context, router.failover(), features.rules(), features::nonza, streamManagers::create);
         sessions = new Sessions(cluster, endpoints, unbinds, sessionContext, features, dependencies.registry());
         failover = new FailoverCoordinator(cluster, sessions, endpoints, replicator, FENCED);
-        clientHost = new ClientStreamHost(
+        clientHost = new SessionBindingBackend(
                 cluster,
                 sessions,
                 endpoints,
@@ -294,7 +294,7 @@ final class ServerCore {
                 registry);
     }
 
-    ClientStreamHost clientHost() {
+    SessionBindingBackend clientHost() {
         return clientHost;
     }
 
@@ -318,7 +318,7 @@ final class ServerCore {
         return router;
     }
 
-    FeatureHost features() {
+    FeatureDispatcher features() {
         return features;
     }
 
@@ -330,7 +330,7 @@ final class ServerCore {
     List<DomainJid> activeLocalComponents() {
         return connected.get().stream()
                 .filter(domain -> {
-                    Attachment active = directory.active(domain);
+                    ComponentConnectionEntry active = directory.active(domain);
                     return active != null && active.node().equals(cluster.self());
                 })
                 .map(DomainJid::of)

@@ -5,15 +5,15 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
-import org.trestle.auth.accounts.DeletedNames;
+import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.RecordHead;
+import org.trestle.cluster.api.StoreRecordSequenceHead;
 import org.trestle.cluster.api.Tables;
 import org.trestle.store.Store;
 import org.trestle.store.StoreWrite;
 
 /** Deletes the archives and keyed records of deleted accounts. */
-final class StoredDataCleaner implements DeletedNames.Cleaner {
+final class StoredDataCleaner implements DeletedAccountTombstones.Cleaner {
     private static final String ACCOUNTS = "users";
 
     /** The maximum number of accounts per change. This many names of the maximum length fit into one Raft command. */
@@ -33,7 +33,7 @@ final class StoredDataCleaner implements DeletedNames.Cleaner {
                 .filter(name -> name.contains("@") && deleted.test(name) && tables.get(ACCOUNTS, name) == null)
                 .distinct()
                 .toList();
-        if (accounts.isEmpty() || tables.get(RecordHead.TABLE, RecordHead.KEY) == null) {
+        if (accounts.isEmpty() || tables.get(StoreRecordSequenceHead.TABLE, StoreRecordSequenceHead.KEY) == null) {
             return CompletableFuture.completedFuture(null);
         }
         int count = Math.min(accounts.size(), NAMES_PER_CHANGE);

@@ -10,21 +10,22 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.ToLongFunction;
 import org.trestle.net.Admission;
+import org.trestle.xmpp.stream.ListenerStreamRegistry;
 import org.trestle.xmpp.stream.StreamCounters;
-import org.trestle.xmpp.stream.StreamEndpoint;
 
 /** Registers the stream metrics of each port, summed over all addresses of that port. Thread-safe. */
 final class StreamMeters implements AutoCloseable {
     private final MeterRegistry registry;
     private final List<Meter> meters = new CopyOnWriteArrayList<>();
-    private final Map<String, List<StreamEndpoint>> endpointsByPort = new ConcurrentHashMap<>();
+    private final Map<String, List<ListenerStreamRegistry>> endpointsByPort = new ConcurrentHashMap<>();
 
     StreamMeters(MeterRegistry registry) {
         this.registry = registry;
     }
 
-    void add(String kind, String port, StreamEndpoint endpoint) {
-        List<StreamEndpoint> all = endpointsByPort.computeIfAbsent(kind + port, first -> new CopyOnWriteArrayList<>());
+    void add(String kind, String port, ListenerStreamRegistry endpoint) {
+        List<ListenerStreamRegistry> all =
+                endpointsByPort.computeIfAbsent(kind + port, first -> new CopyOnWriteArrayList<>());
         all.add(endpoint);
         if (all.size() > 1) {
             return;
@@ -38,7 +39,11 @@ final class StreamMeters implements AutoCloseable {
     }
 
     private void meter(
-            String kind, String port, List<StreamEndpoint> all, Enum<?> event, ToLongFunction<StreamEndpoint> total) {
+            String kind,
+            String port,
+            List<ListenerStreamRegistry> all,
+            Enum<?> event,
+            ToLongFunction<ListenerStreamRegistry> total) {
         meters.add(FunctionCounter.builder(
                         "xmpp.stream",
                         all,

@@ -22,7 +22,7 @@ import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
@@ -35,9 +35,9 @@ import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.session.Sessions;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stream.StreamError;
-import org.trestle.xmpp.stream.c2s.ClientListener;
-import org.trestle.xmpp.stream.c2s.WebStreams;
-import org.trestle.xmpp.stream.component.ComponentListener;
+import org.trestle.xmpp.stream.c2s.ClientPortListener;
+import org.trestle.xmpp.stream.c2s.WebSocketBoshAcceptor;
+import org.trestle.xmpp.stream.component.ComponentPortListener;
 import org.trestle.xmpp.stream.transport.tcp.StreamServer;
 import org.trestle.xmpp.xml.Element;
 
@@ -62,7 +62,7 @@ public final class XmppServer {
     private final List<StreamServer> components = new CopyOnWriteArrayList<>();
     // Serves the clients that connect to a port shared with other protocols.
     private final StreamServer adopted;
-    private final WebStreams web;
+    private final WebSocketBoshAcceptor web;
     // The meters that refer to this server. They are removed on close, so that the next server can register its own.
     private final List<Meter> meters = new CopyOnWriteArrayList<>();
     private final StreamMeters streams;
@@ -76,8 +76,8 @@ public final class XmppServer {
         this.registry = dependencies.registry();
         this.streams = new StreamMeters(registry);
         this.core = new ServerCore(dependencies, loops::next);
-        this.adopted = ClientListener.withoutPort(settings.client(), settings.clientTls(), core.clientHost());
-        this.web = new WebStreams(loops, settings.client(), core.clientHost());
+        this.adopted = ClientPortListener.withoutPort(settings.client(), settings.clientTls(), core.clientHost());
+        this.web = new WebSocketBoshAcceptor(loops, settings.client(), core.clientHost());
         Sessions sessions = core.sessions();
         int capacity = settings.limits().capacity().sessions();
         settings.client().gate().pending().borrow(() -> (long) capacity - sessions.size());
@@ -108,7 +108,7 @@ public final class XmppServer {
     /**
      * Builds the server and opens its ports.
      *
-     * @param loops the event loops for streams; see {@link org.trestle.net.Transports#group}
+     * @param loops the event loops for streams; see {@link org.trestle.net.NettyTransportSelector#group}
      * @param timers runs the periodic tasks, and must not block
      * @return fails with an {@link IOException} worded for the operator if a port cannot be opened; no port stays open
      *     in that case
@@ -150,7 +150,7 @@ public final class XmppServer {
                     } else {
                         server.close()
                                 .whenComplete(
-                                        (closed, ignored) -> opened.completeExceptionally(Failures.cause(failed)));
+                                        (closed, ignored) -> opened.completeExceptionally(FailureCauses.cause(failed)));
                     }
                 });
         return opened;
@@ -160,7 +160,7 @@ public final class XmppServer {
         CompletionStage<Void> clientPorts = openAll(
                 settings.clients(),
                 "clients",
-                address -> ClientListener.open(
+                address -> ClientPortListener.open(
                                 loops, address, settings.client(), settings.clientTls(), core.clientHost())
                         .thenAccept(listener -> {
                             clients.add(listener);
@@ -169,7 +169,7 @@ public final class XmppServer {
         return clientPorts.thenCompose(done -> openAll(
                 settings.components(),
                 "components",
-                address -> ComponentListener.open(
+                address -> ComponentPortListener.open(
                                 loops, address, settings.component(), settings.componentTls(), core.components())
                         .thenAccept(listener -> {
                             components.add(listener);
@@ -206,9 +206,9 @@ public final class XmppServer {
                 ? CompletableFuture.completedFuture(null)
                 : CompletableFuture.failedFuture(new IOException(
                         "cannot listen for " + peerKind + " on " + format(address) + ": "
-                                + Failures.cause(failed).getMessage()
+                                + FailureCauses.cause(failed).getMessage()
                                 + "; stop the program that uses this port, or configure another one",
-                        Failures.cause(failed)));
+                        FailureCauses.cause(failed)));
     }
 
     /** Formats an address, with brackets around an IPv6 address to separate it from the port (RFC 5952 6). */
@@ -260,7 +260,7 @@ public final class XmppServer {
     }
 
     /** Returns the handler of WebSocket and BOSH clients. */
-    public WebStreams web() {
+    public WebSocketBoshAcceptor web() {
         return web;
     }
 

@@ -10,11 +10,11 @@ import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.endpoint.Endpoint;
-import org.trestle.xmpp.endpoint.OrderedSender;
+import org.trestle.xmpp.endpoint.EndpointOrderingAdapter;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.endpoint.duplicate.LogPosition;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
-import org.trestle.xmpp.endpoint.order.SenderOrder;
+import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.SessionLifecycle.Connection;
@@ -23,8 +23,8 @@ import org.trestle.xmpp.session.SessionLifecycle.Phase;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stream.ConferenceUrlParameters;
 import org.trestle.xmpp.stream.StreamError;
-import org.trestle.xmpp.stream.WebQuery;
 import org.trestle.xmpp.stream.XmppStream;
 import org.trestle.xmpp.xml.Element;
 
@@ -37,13 +37,13 @@ public final class ClientSession extends Endpoint {
     private static final Element PING = Element.of("ping", "urn:xmpp:ping").build();
 
     private final FullJid jid;
-    private volatile WebQuery query;
+    private volatile ConferenceUrlParameters query;
     private final Sessions sessions;
     private final SessionPresence presenceState;
     private final SessionLifecycle lifecycle;
     private final SessionAttributes attributes = new SessionAttributes();
     private final StreamManager manager;
-    private final @Nullable SenderOrder order;
+    private final @Nullable SenderStanzaSequencer order;
     private @Nullable RebindOrderGuard rebindGuard;
     private int pings;
 
@@ -58,9 +58,11 @@ public final class ClientSession extends Endpoint {
         this.lifecycle = new SessionLifecycle(phase);
         this.presenceState = new SessionPresence(this, sessions);
         this.manager = sessions.sessionContext().streamManagers().apply(this);
-        // SenderOrder keeps archived and unarchived stanzas in order. Anonymous users and guests do not need it,
+        // The sequencer keeps archived and unarchived stanzas in order. Anonymous users and guests do not need it,
         // because their messages are never archived.
-        this.order = priority() == Priority.ANONYMOUS ? null : new SenderOrder(new OrderedSender(this, this::dispatch));
+        this.order = priority() == Priority.ANONYMOUS
+                ? null
+                : new SenderStanzaSequencer(new EndpointOrderingAdapter(this, this::dispatch));
     }
 
     SessionContext sessionContext() {
@@ -73,7 +75,7 @@ public final class ClientSession extends Endpoint {
     }
 
     /** Returns the URL parameters and the verified token of the login; they move with the session. Thread-safe. */
-    public WebQuery query() {
+    public ConferenceUrlParameters query() {
         return query;
     }
 
@@ -81,7 +83,7 @@ public final class ClientSession extends Endpoint {
      * Replaces the URL parameters and token of the login when the session is resumed or restored. The caller must
      * replicate the change.
      */
-    public void query(WebQuery replacement) {
+    public void query(ConferenceUrlParameters replacement) {
         query = replacement;
     }
 
@@ -155,11 +157,11 @@ public final class ClientSession extends Endpoint {
     }
 
     @Override
-    public @Nullable SenderOrder order() {
+    public @Nullable SenderStanzaSequencer order() {
         return order;
     }
 
-    private SenderOrder.@Nullable DeferredStanza deferredStanza() {
+    private SenderStanzaSequencer.@Nullable DeferredStanza deferredStanza() {
         return order == null ? null : order.current();
     }
 
@@ -180,7 +182,7 @@ public final class ClientSession extends Endpoint {
      */
     @Override
     public int sequenceNumber() {
-        SenderOrder.DeferredStanza deferred = deferredStanza();
+        SenderStanzaSequencer.DeferredStanza deferred = deferredStanza();
         if (deferred != null) {
             return deferred.sequenceNumber();
         }
@@ -262,7 +264,7 @@ public final class ClientSession extends Endpoint {
 
     @Override
     public void deferAckUntil(CompletionStage<?> written) {
-        SenderOrder.DeferredStanza deferred = deferredStanza();
+        SenderStanzaSequencer.DeferredStanza deferred = deferredStanza();
         if (deferred == null) {
             manager.inbound().deferAckUntil(written);
         } else {

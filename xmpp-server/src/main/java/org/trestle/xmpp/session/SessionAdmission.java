@@ -11,7 +11,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.attempts.AddressKey;
+import org.trestle.auth.attempts.IpRateLimitKey;
 import org.trestle.cluster.budget.Budget;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.Resource;
@@ -50,7 +50,7 @@ public final class SessionAdmission {
             return retryLater("this node has no room for another session; retry later or use another node");
         }
         if (priority == Priority.ANONYMOUS
-                && anonymousByAddress.getOrDefault(AddressKey.of(peer), 0) >= capacity.anonymousPerAddress()) {
+                && anonymousByAddress.getOrDefault(IpRateLimitKey.of(peer), 0) >= capacity.anonymousPerAddress()) {
             sessions.recordRefusal();
             return retryLater("there are too many anonymous sessions from your address; retry later");
         }
@@ -77,7 +77,7 @@ public final class SessionAdmission {
     void opened(ClientSession session) {
         sessions.acquire(1);
         if (session.priority() == Priority.ANONYMOUS) {
-            String address = AddressKey.of(session.stream().peer());
+            String address = IpRateLimitKey.of(session.stream().peer());
             if (addressBySession.putIfAbsent(session, address) == null) {
                 anonymousByAddress.merge(address, 1, Integer::sum);
             }

@@ -44,7 +44,7 @@ public final class SessionPresence {
     // The serial number of the latest broadcast, and of the latest one that awaits a directory update (0 if none does).
     private int lastBroadcastSerial;
     private int pendingBroadcastSerial;
-    private byte[] published = Availability.connected();
+    private byte[] published = SessionAvailabilityCodec.connected();
     private boolean carbons;
 
     SessionPresence(ClientSession session, Sessions sessions) {
@@ -126,10 +126,11 @@ public final class SessionPresence {
             bounce(sent, NO_MEMORY);
             return;
         }
-        byte[] attributes = Availability.withCarbons(
+        byte[] attributes = SessionAvailabilityCodec.withCarbons(
                 priority == null || sent.type() == Presence.Type.UNAVAILABLE
-                        ? Availability.connected()
-                        : Availability.withInterests(Availability.available(priority), interests()),
+                        ? SessionAvailabilityCodec.connected()
+                        : SessionAvailabilityCodec.withInterests(
+                                SessionAvailabilityCodec.available(priority), interests()),
                 carbons);
         if (pendingBroadcastSerial == 0 && Arrays.equals(attributes, published)) {
             applyBroadcast(sent);
@@ -147,7 +148,7 @@ public final class SessionPresence {
                         if (failed == null) {
                             applyBroadcast(sent);
                         } else if (!session.willResend()) {
-                            published = Availability.connected();
+                            published = SessionAvailabilityCodec.connected();
                             bounce(sent.withTo(null), StanzaError.of(StanzaError.Condition.INTERNAL_SERVER_ERROR));
                         }
                     }
@@ -230,7 +231,7 @@ public final class SessionPresence {
     /** Enables or disables Message Carbons (XEP-0280). The result completes when the directory has the change. */
     public CompletionStage<Void> setCarbons(boolean wanted) {
         carbons = wanted;
-        byte[] attributes = Availability.withCarbons(published, wanted);
+        byte[] attributes = SessionAvailabilityCodec.withCarbons(published, wanted);
         if (Arrays.equals(attributes, published)) {
             return CompletableFuture.completedFuture(null);
         }
@@ -243,7 +244,7 @@ public final class SessionPresence {
      * presence clears it.
      */
     public byte[] interests() {
-        return Availability.interests(published);
+        return SessionAvailabilityCodec.interests(published);
     }
 
     /**
@@ -251,7 +252,7 @@ public final class SessionPresence {
      * directory has the change.
      */
     public CompletionStage<Void> setInterests(byte[] interests) {
-        byte[] attributes = Availability.withInterests(published, interests);
+        byte[] attributes = SessionAvailabilityCodec.withInterests(published, interests);
         if (Arrays.equals(attributes, published) && interests.length == 0) {
             return CompletableFuture.completedFuture(null);
         }
@@ -276,7 +277,7 @@ public final class SessionPresence {
         last = broadcast;
         directed.addAll(directedTo);
         published = binding.attributes();
-        carbons = Availability.wantsCarbons(binding);
+        carbons = SessionAvailabilityCodec.wantsCarbons(binding);
     }
 
     /** Returns the recipients of directed presence. The caller must not modify the set. */
@@ -308,7 +309,9 @@ public final class SessionPresence {
         }
         try {
             int number = Integer.parseInt(priority.text().strip());
-            return number < Availability.MIN_PRIORITY || number > Availability.MAX_PRIORITY ? null : number;
+            return number < SessionAvailabilityCodec.MIN_PRIORITY || number > SessionAvailabilityCodec.MAX_PRIORITY
+                    ? null
+                    : number;
         } catch (NumberFormatException notANumber) {
             return null;
         }

@@ -37,7 +37,7 @@ public final class Sessions implements AutoCloseable {
     private final PendingUnbinds unbinds;
     private final SessionContext sessionContext;
     private final EndpointContext context;
-    private final StreamFeatures features;
+    private final PreSessionStreamHooks features;
     private final Subscription subscription;
     private final Subscription accountSubscription;
     private final SessionSettings settings;
@@ -52,7 +52,7 @@ public final class Sessions implements AutoCloseable {
             Endpoints endpoints,
             PendingUnbinds unbinds,
             SessionContext sessionContext,
-            StreamFeatures features,
+            PreSessionStreamHooks features,
             MeterRegistry registry) {
         this.context = sessionContext.endpoint();
         this.admission = new SessionAdmission(context.limits().capacity(), registry);
@@ -153,7 +153,7 @@ public final class Sessions implements AutoCloseable {
         admission.opened(session);
     }
 
-    /** Updates the session's {@link Availability} attributes in the directory. */
+    /** Updates the session's {@link SessionAvailabilityCodec} attributes in the directory. */
     CompletionStage<Void> publish(ClientSession session, byte[] attributes) {
         FullJid jid = session.address();
         return cluster.directory().update(jid.bareJid().toString(), jid.resource(), session.id(), attributes);
@@ -163,7 +163,7 @@ public final class Sessions implements AutoCloseable {
     List<Binding> available(FullJid jid) {
         List<Binding> available = new ArrayList<>();
         for (Binding binding : cluster.directory().bindings(jid.bareJid().toString())) {
-            if (Availability.isAvailable(binding)) {
+            if (SessionAvailabilityCodec.isAvailable(binding)) {
                 available.add(binding);
             }
         }

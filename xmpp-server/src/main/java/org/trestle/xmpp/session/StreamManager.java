@@ -12,7 +12,7 @@ import org.trestle.xmpp.stream.StreamManagement;
  * loop.
  */
 public interface StreamManager extends StreamManagement {
-    InboundCounter inbound();
+    HandledStanzaCounter inbound();
 
     SessionReplication replication();
 

@@ -7,7 +7,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.IntConsumer;
 import org.trestle.xmpp.endpoint.PendingCommits;
-import org.trestle.xmpp.session.InboundCounter;
+import org.trestle.xmpp.session.HandledStanzaCounter;
 
 /**
  * Tracks a session's inbound stanzas and decides which handled count the client may be sent (XEP-0198 4).
@@ -20,7 +20,7 @@ import org.trestle.xmpp.session.InboundCounter;
  *
  * <p>Counts are unsigned 32-bit integers that wrap around. Confined to the session's event loop.
  */
-public final class InboundAckTracker implements InboundCounter {
+public final class InboundAckTracker implements HandledStanzaCounter {
     /**
      * How long an acknowledgement request may wait for all stanzas to become safe from a node failure. After that, the
      * client is sent the lower count that is already safe.

@@ -17,8 +17,8 @@ import org.trestle.xmpp.session.SessionWakeup;
 import org.trestle.xmpp.session.StreamManager;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
+import org.trestle.xmpp.stream.ConferenceUrlParameters;
 import org.trestle.xmpp.stream.StreamError;
-import org.trestle.xmpp.stream.WebQuery;
 import org.trestle.xmpp.stream.XmppStream;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 import org.trestle.xmpp.xml.Element;
@@ -58,7 +58,7 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
     }
 
     private final ClientSession session;
-    private final StreamManagers shared;
+    private final StreamManagerFactory shared;
     private final EndpointContext context;
     private final StreamManagementLimits limits;
     private final UnacknowledgedQueue unacknowledged;
@@ -70,12 +70,12 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
     private boolean ackRequested;
     private boolean resending;
     private boolean silent;
-    private volatile @Nullable SleepState sleep;
+    private volatile @Nullable WakeableSessionState sleep;
     private long ackRequestedAtNanos;
     private int detachCount;
     private Timers.@Nullable Timer expiryTimer;
 
-    ResumableStream(ClientSession session, StreamManagers shared) {
+    ResumableStream(ClientSession session, StreamManagerFactory shared) {
         this.session = session;
         this.shared = shared;
         this.context = shared.context();
@@ -173,7 +173,7 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
             }
             return true;
         }
-        SleepState sleeping = sleep;
+        WakeableSessionState sleeping = sleep;
         shared.wakeup().unread(session, stanza);
         if (sleeping != null) {
             sleeping.queueGrew();
@@ -301,7 +301,7 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
         timeout = resumptionTimeout;
         replication.start();
         if (clientConnected) {
-            SleepState.end(session);
+            WakeableSessionState.end(session);
             resend();
         } else {
             detach();
@@ -314,7 +314,8 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
      * earlier release. The stream's parameters are then used if they include a token, or if the session's parameters
      * have no room name.
      */
-    public static WebQuery resumedQuery(WebQuery ofSession, WebQuery ofStream) {
+    public static ConferenceUrlParameters resumedQuery(
+            ConferenceUrlParameters ofSession, ConferenceUrlParameters ofStream) {
         boolean adopt = ofSession.token().isEmpty()
                 && (!ofStream.token().isEmpty() || ofSession.room().isEmpty());
         return adopt ? ofStream : ofSession;
@@ -364,7 +365,7 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
         if (sleepTimeout.compareTo(timeout) <= 0 || timeout.compareTo(limits.resumption()) < 0) {
             return timeout;
         }
-        SleepState sleeping = new SleepState(this);
+        WakeableSessionState sleeping = new WakeableSessionState(this);
         sleep = sleeping;
         return sleeping.remaining(sleepTimeout, context.timers().now());
     }
@@ -398,13 +399,13 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
         ackRequested = false;
         cancelExpiry();
         sleep = null;
-        SleepState.end(session);
+        WakeableSessionState.end(session);
         session.attachStream(other);
         resend();
         session.setCsiQueue(null);
         context.meters().resumed();
         int handled = inbound.acknowledgeAllOnResume();
-        WebQuery query = resumedQuery(session.query(), other.query());
+        ConferenceUrlParameters query = resumedQuery(session.query(), other.query());
         if (!query.equals(session.query())) {
             session.query(query);
             session.replicateState();

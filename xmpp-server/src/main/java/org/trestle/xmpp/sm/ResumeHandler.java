@@ -3,7 +3,7 @@ package org.trestle.xmpp.sm;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.trestle.auth.accounts.AnonymousNames;
+import org.trestle.auth.accounts.AnonymousUsernames;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.xmpp.endpoint.Endpoints;
@@ -23,14 +23,14 @@ public final class ResumeHandler implements SessionResumer {
     private final Cluster cluster;
     private final Sessions sessions;
     private final Endpoints endpoints;
-    private final ResumptionHistory history;
+    private final EndedSessionHandledCounts history;
     private final RemoteResumption remote;
 
     public ResumeHandler(
             Cluster cluster,
             Sessions sessions,
             Endpoints endpoints,
-            ResumptionHistory history,
+            EndedSessionHandledCounts history,
             RemoteResumption remote) {
         this.cluster = cluster;
         this.sessions = sessions;
@@ -86,7 +86,7 @@ public final class ResumeHandler implements SessionResumer {
     }
 
     private boolean isAnonymous(BareJid jid) {
-        return AnonymousNames.matchesFormat(jid.local())
+        return AnonymousUsernames.matchesFormat(jid.local())
                 && cluster.tables().get(Sessions.ACCOUNTS, jid.toString()) == null;
     }
 }

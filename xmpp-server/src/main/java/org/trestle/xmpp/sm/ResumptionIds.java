@@ -1,7 +1,7 @@
 package org.trestle.xmpp.sm;
 
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.accounts.AnonymousNames;
+import org.trestle.auth.accounts.AnonymousUsernames;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Directory;
 import org.trestle.xmpp.jid.BareJid;
@@ -20,7 +20,7 @@ final class ResumptionIds {
     /** Returns the resumption ID that the client is given (XEP-0198 3). */
     static String of(ClientSession session) {
         String local = session.address().bareJid().local();
-        return AnonymousNames.matchesFormat(local) ? session.id() + ID_SEPARATOR + local : session.id();
+        return AnonymousUsernames.matchesFormat(local) ? session.id() + ID_SEPARATOR + local : session.id();
     }
 
     static String sessionId(String resumptionId) {

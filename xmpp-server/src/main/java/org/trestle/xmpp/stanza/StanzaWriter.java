@@ -10,7 +10,7 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.xml.Attribute;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
-import org.trestle.xmpp.xml.XmlBytes;
+import org.trestle.xmpp.xml.XmlOutputBuffer;
 
 /** Serializes a stanza by writing a new start tag and copying the payload unchanged. */
 final class StanzaWriter {
@@ -37,7 +37,7 @@ final class StanzaWriter {
 
     static void write(Stanza stanza, ByteBuf out, boolean standalone) {
         Tags tags = stanza instanceof Message ? MESSAGE : stanza instanceof Presence ? PRESENCE : IQ;
-        XmlBytes xml = XmlBytes.begin();
+        XmlOutputBuffer xml = XmlOutputBuffer.begin();
         xml.raw(out, tags.start);
         if (standalone) {
             xml.raw(out, DECLARATION);
@@ -57,7 +57,7 @@ final class StanzaWriter {
 
     static SerializedMessage written(Message message) {
         ByteBuf out = Unpooled.buffer(USUAL_TAGS + message.payload().length);
-        XmlBytes xml = XmlBytes.begin();
+        XmlOutputBuffer xml = XmlOutputBuffer.begin();
         address(xml, out, FROM, message.from());
         xml.flush(out);
         byte[] before = ByteBufUtil.getBytes(out);
@@ -67,7 +67,7 @@ final class StanzaWriter {
     }
 
     /** Writes everything that follows the recipient's address. */
-    private static void writeSuffix(XmlBytes xml, ByteBuf out, Stanza stanza, Tags tags) {
+    private static void writeSuffix(XmlOutputBuffer xml, ByteBuf out, Stanza stanza, Tags tags) {
         byte[] payload = stanza.payload();
         attribute(xml, out, ID, id(stanza));
         attribute(xml, out, TYPE, stanza.typeText());
@@ -110,16 +110,16 @@ final class StanzaWriter {
      * Writes an address attribute. The encoding of a full JID is cached, because the addresses of sessions and
      * occupants are written repeatedly.
      */
-    private static void address(XmlBytes xml, ByteBuf out, byte[] name, @Nullable Jid jid) {
+    private static void address(XmlOutputBuffer xml, ByteBuf out, byte[] name, @Nullable Jid jid) {
         if (jid instanceof FullJid full) {
             xml.raw(out, name);
-            xml.raw(out, full.encoded(XmlBytes::quoted));
+            xml.raw(out, full.encoded(XmlOutputBuffer::quoted));
         } else {
             attribute(xml, out, name, text(jid));
         }
     }
 
-    private static void attribute(XmlBytes xml, ByteBuf out, byte[] name, @Nullable String value) {
+    private static void attribute(XmlOutputBuffer xml, ByteBuf out, byte[] name, @Nullable String value) {
         if (value != null) {
             xml.raw(out, name);
             xml.quoted(out, value);

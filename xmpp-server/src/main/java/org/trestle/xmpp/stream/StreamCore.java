@@ -21,7 +21,7 @@ import org.trestle.xmpp.xml.Token;
 
 /**
  * The transport-independent part of a stream: its timeouts, its stanzas in both directions, and its closing (RFC 6120
- * 4.4, 4.9.1). The {@link Protocol} negotiates the stream. Any internal error that is not handled earlier is caught
+ * 4.4, 4.9.1). The {@link StreamProtocolHandler} negotiates the stream. Any internal error that is not handled earlier is caught
  * here, so that it closes only this stream.
  */
 public final class StreamCore implements XmppStream {
@@ -30,8 +30,8 @@ public final class StreamCore implements XmppStream {
     private final StreamTransport transport;
     private final StreamLimits limits;
     private final StreamCounters counters;
-    private final StreamLoop tasks;
-    private final Protocol protocol;
+    private final StreamTaskScheduler tasks;
+    private final StreamProtocolHandler protocol;
     private final StreamOutput output;
 
     private StreamPhase phase = StreamPhase.NEGOTIATING;
@@ -47,11 +47,11 @@ public final class StreamCore implements XmppStream {
             StreamTransport transport,
             StreamLimits limits,
             StreamCounters counters,
-            Function<StreamCore, Protocol> protocol) {
+            Function<StreamCore, StreamProtocolHandler> protocol) {
         this.transport = transport;
         this.limits = limits;
         this.counters = counters;
-        this.tasks = new StreamLoop(transport, this::failed);
+        this.tasks = new StreamTaskScheduler(transport, this::failed);
         this.output = new StreamOutput(transport, limits, counters);
         this.protocol = protocol.apply(this);
     }
@@ -152,8 +152,8 @@ public final class StreamCore implements XmppStream {
      * with it.
      */
     @Override
-    public WebQuery query() {
-        WebQuery parameters = transport.security().query();
+    public ConferenceUrlParameters query() {
+        ConferenceUrlParameters parameters = transport.security().query();
         return byToken ? parameters : parameters.withoutToken();
     }
 
@@ -330,7 +330,7 @@ public final class StreamCore implements XmppStream {
     }
 
     @Override
-    public void watchBuffers(BufferListener watch) {
+    public void watchBuffers(BufferUsageListener watch) {
         if (phase != StreamPhase.CLOSED) {
             output.watchBuffers(watch);
         }
@@ -411,7 +411,7 @@ public final class StreamCore implements XmppStream {
     }
 
     /**
-     * Ends the stream because this node is fenced or stopping. If the peer {@linkplain Protocol#mayResume may be about
+     * Ends the stream because this node is fenced or stopping. If the peer {@linkplain StreamProtocolHandler#mayResume may be about
      * to resume} a session, the connection is closed without a stream error.
      */
     void shutDown(StreamError error) {

@@ -11,13 +11,13 @@ import org.trestle.xmpp.stream.StreamCounters.Event;
 final class StreamOutput {
     private final StreamTransport transport;
     private final StreamCounters counters;
-    private final EarlyStanzas early;
-    private @Nullable BufferListener buffers;
+    private final PreBindStanzaQueue early;
+    private @Nullable BufferUsageListener buffers;
 
     StreamOutput(StreamTransport transport, StreamLimits limits, StreamCounters counters) {
         this.transport = transport;
         this.counters = counters;
-        this.early = new EarlyStanzas(limits.maxWaiting());
+        this.early = new PreBindStanzaQueue(limits.maxWaiting());
     }
 
     void write(Stanza stanza) {
@@ -26,7 +26,7 @@ final class StreamOutput {
     }
 
     /** Returns the queue for stanzas that are sent before the stream is open. */
-    EarlyStanzas early() {
+    PreBindStanzaQueue early() {
         return early;
     }
 
@@ -47,7 +47,7 @@ final class StreamOutput {
         }
     }
 
-    void watchBuffers(BufferListener watch) {
+    void watchBuffers(BufferUsageListener watch) {
         buffers = watch;
         early.watch(watch);
         transport.watchBuffers(watch);

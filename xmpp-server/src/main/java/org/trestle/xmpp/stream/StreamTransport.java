@@ -45,7 +45,7 @@ public interface StreamTransport {
      * Reports the memory of the buffers to this listener; see {@link XmppStream#watchBuffers}. Only called while the
      * connection is open.
      */
-    void watchBuffers(BufferListener watch);
+    void watchBuffers(BufferUsageListener watch);
 
     /** Sends a keepalive, so that a dead connection is detected. */
     void keepAlive();

@@ -1,7 +1,7 @@
 package org.trestle.xmpp.stream;
 
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.sasl.SaslChannel;
+import org.trestle.auth.sasl.SaslConnectionProperties;
 
 /** The TLS state of the connection that carries a stream. */
 public interface TransportSecurity {
@@ -14,7 +14,7 @@ public interface TransportSecurity {
     String serverName();
 
     /** Returns the properties of the connection that SASL depends on. */
-    SaslChannel sasl(boolean plainAllowed);
+    SaslConnectionProperties sasl(boolean plainAllowed);
 
     /** Whether STARTTLS is possible (RFC 6120 5). */
     boolean canStartTls();
@@ -26,7 +26,7 @@ public interface TransportSecurity {
     boolean startTls(@Nullable String domain);
 
     /** Returns the query parameters of the URL that the client requested. Only the web transports have any. */
-    default WebQuery query() {
-        return WebQuery.NONE;
+    default ConferenceUrlParameters query() {
+        return ConferenceUrlParameters.NONE;
     }
 }

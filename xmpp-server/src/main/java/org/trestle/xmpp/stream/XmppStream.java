@@ -32,8 +32,8 @@ public interface XmppStream {
     }
 
     /** Returns the query parameters of a web client's URL. */
-    default WebQuery query() {
-        return WebQuery.NONE;
+    default ConferenceUrlParameters query() {
+        return ConferenceUrlParameters.NONE;
     }
 
     /** Whether TLS protects the stream. */
@@ -51,7 +51,7 @@ public interface XmppStream {
     default void watch(WriteListener watch) {}
 
     /** Reports the memory of this stream's buffers to {@code watch} from now on. It replaces any previous listener. */
-    default void watchBuffers(BufferListener watch) {}
+    default void watchBuffers(BufferUsageListener watch) {}
 
     /**
      * Whether the peer reads fast enough. If not, senders should pause until {@link StreamListener#writable()} is

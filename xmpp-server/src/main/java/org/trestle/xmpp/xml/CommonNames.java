@@ -92,6 +92,6 @@ final class CommonNames {
         if (known != null && Arrays.equals(in, from, to, known.bytes, 0, known.bytes.length)) {
             return known.text;
         }
-        return References.attributeValue(in, from, to);
+        return EntityReferenceDecoder.attributeValue(in, from, to);
     }
 }

@@ -20,7 +20,7 @@ final class ContentScanner {
             if (b == '<') {
                 return i;
             } else if (b == '&') {
-                next = References.end(in, i, stop);
+                next = EntityReferenceDecoder.end(in, i, stop);
             } else if (b == ']') {
                 next = bracketEnd(in, i, stop);
             } else if (b < 0) {

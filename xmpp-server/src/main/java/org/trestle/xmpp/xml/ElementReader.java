@@ -84,12 +84,12 @@ public final class ElementReader {
                 while (at < in.length && in[at] != '<') {
                     at++;
                 }
-                References.appendText(text, in, start, at);
+                EntityReferenceDecoder.appendText(text, in, start, at);
             } else if (in[at + 1] == '/') {
                 break;
             } else if (in[at + 1] == '!') {
                 int end = indexOfCdataEnd(at + 9);
-                References.appendVerbatim(text, in, at + 9, end);
+                EntityReferenceDecoder.appendVerbatim(text, in, at + 9, end);
                 at = end + 3;
             } else {
                 flush(text, into);
@@ -152,7 +152,7 @@ public final class ElementReader {
                 at++;
             }
             tag.raw.add(name);
-            tag.raw.add(References.attributeValue(in, start, at));
+            tag.raw.add(EntityReferenceDecoder.attributeValue(in, start, at));
             at++;
         }
     }

@@ -110,7 +110,7 @@ final class RawTag {
             if (XmlChars.isPlainValue(b)) {
                 at++;
             } else if (b == '&') {
-                at = References.end(in, at, stop);
+                at = EntityReferenceDecoder.end(in, at, stop);
             } else if (b < 0) {
                 at += XmlChars.length(in, at, stop);
             } else {

@@ -4,7 +4,7 @@ import io.netty.util.concurrent.FastThreadLocal;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state that a {@link ChildScanner} needs only while it is inside an element. Most streams are idle between
+ * The state that a {@link TopLevelElementScanner} needs only while it is inside an element. Most streams are idle between
  * elements at any moment, so a scanner borrows a workspace from its thread instead of keeping its own.
  */
 record ScanWorkspace(RawTag tag, OpenElementStack open, ChildTagIndex firstTags, DistinctNameLimiter names) {

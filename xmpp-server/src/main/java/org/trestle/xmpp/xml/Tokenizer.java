@@ -54,7 +54,7 @@ public final class Tokenizer {
 
     private XmlLimits limits;
     private State state = State.START;
-    private ChildScanner scanner;
+    private TopLevelElementScanner scanner;
 
     private byte[] buffer = NOTHING;
     /** The start of the header, tag or first-level element that is being read. */
@@ -65,7 +65,7 @@ public final class Tokenizer {
 
     public Tokenizer(XmlLimits limits) {
         this.limits = limits;
-        this.scanner = new ChildScanner(limits);
+        this.scanner = new TopLevelElementScanner(limits);
     }
 
     /** Consumes all readable bytes of {@code in}. Bytes after the end of the stream are discarded. */
@@ -101,7 +101,7 @@ public final class Tokenizer {
      */
     public void restart(XmlLimits limits) {
         this.limits = limits;
-        scanner = new ChildScanner(limits);
+        scanner = new TopLevelElementScanner(limits);
         state = State.RESTART;
         emptyStream = false;
     }

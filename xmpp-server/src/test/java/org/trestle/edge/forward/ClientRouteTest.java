@@ -20,11 +20,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.trestle.edge.forward.ClientRoute.Destination;
-import org.trestle.edge.protocol.EdgeProfile;
+import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.edge.protocol.PublicPort;
 
 final class ClientRouteTest {
-    private static final EdgeProfile EDGE = new EdgeProfile(
+    private static final AdvertisedEdgeConfig EDGE = new AdvertisedEdgeConfig(
             new InetSocketAddress("203.0.113.5", 0).getAddress(),
             443,
             5222,

@@ -36,7 +36,7 @@ final class ControlCodecTest {
             new ControlMessage.Hello(1, "id", "instance", "näme"),
             new ControlMessage.Connect(new TunnelTicket(3, 4), new InetSocketAddress("192.0.2.7", 5269)),
             new ControlMessage.Connected(new TunnelTicket(3, 4), "Connection refused"),
-            new ControlMessage.Welcome(new EdgeProfile(
+            new ControlMessage.Welcome(new AdvertisedEdgeConfig(
                     CLIENT.getAddress(), 443, 5222, 0, 3478, 0, "turn.example.net", 50_000, 65_535, 3000, 5269)),
             new ControlMessage.Refused("no"),
             new ControlMessage.Heartbeat(-5, true),

@@ -96,9 +96,9 @@ final class HandshakeGateTest {
         HandshakeGate gate = gate(1, 10, 2, 100);
         begin(gate, 1);
         Handshake next = begin(gate, 2);
-        advance(SlotLease.MIN.dividedBy(2));
+        advance(HandshakeSlotTimeout.MIN.dividedBy(2));
         assertEquals("queued", state(next));
-        advance(SlotLease.MIN);
+        advance(HandshakeSlotTimeout.MIN);
         assertEquals("admitted", state(next));
     }
 
@@ -110,7 +110,7 @@ final class HandshakeGateTest {
         slow.succeed();
         Handshake second = begin(gate, 2);
         Handshake fast = begin(gate, 3);
-        advance(SlotLease.MIN.multipliedBy(2));
+        advance(HandshakeSlotTimeout.MIN.multipliedBy(2));
         assertEquals("queued", state(fast));
 
         second.finish();
@@ -118,7 +118,7 @@ final class HandshakeGateTest {
         fast.succeed();
         begin(gate, 4);
         Handshake last = begin(gate, 5);
-        advance(SlotLease.MIN.multipliedBy(2));
+        advance(HandshakeSlotTimeout.MIN.multipliedBy(2));
         assertEquals("admitted", state(last));
     }
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.trestle.net.Admission;
-import org.trestle.net.Transports;
+import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.net.port.DetectionLimits;
 import org.trestle.net.port.SharedPort;
@@ -34,7 +34,7 @@ final class ForwardedTest {
     private static final String TLS_FIELDS = "0400020000" + "2000050100000000";
 
     private final List<Socket> sockets = new ArrayList<>();
-    private final EventLoopGroup loops = Transports.group(1, "forwarded-test");
+    private final EventLoopGroup loops = NettyTransportSelector.group(1, "forwarded-test");
     private final Predicate<InetAddress> proxies =
             address -> address.isLoopbackAddress() || address.getHostAddress().equals("192.0.2.9");
     private final HttpServer server = new HttpServer(new HttpServer.Settings(

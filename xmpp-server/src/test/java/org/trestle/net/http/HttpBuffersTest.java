@@ -30,9 +30,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.trestle.cluster.budget.Budget;
 import org.trestle.cluster.budget.Resource;
-import org.trestle.net.Transports;
+import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.buffer.BufferBudgets;
-import org.trestle.net.buffer.BufferGuard;
+import org.trestle.net.buffer.ConnectionBufferLimiter;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.net.port.DetectionLimits;
@@ -49,7 +49,7 @@ final class HttpBuffersTest {
             "Upgrade: websocket\r\nSec-WebSocket-Version: 13\r\nSec-WebSocket-Protocol: test\r\n"
                     + "Sec-WebSocket-Key: dGhlIHNhbXBsZSBub25jZQ==\r\n";
 
-    private final EventLoopGroup loops = Transports.group(2, "buffers-test");
+    private final EventLoopGroup loops = NettyTransportSelector.group(2, "buffers-test");
     private final MeterRegistry registry = new SimpleMeterRegistry();
     private final BufferBudgets budgets = BufferBudgets.of(256 * 1024, 20 << 20, 12, registry);
     private final List<Socket> sockets = new ArrayList<>();
@@ -198,7 +198,7 @@ final class HttpBuffersTest {
             protected void doWrite(ChannelOutboundBuffer pending) {}
         };
         stalled.freezeTime();
-        BufferGuard.install(stalled, budgets);
+        ConnectionBufferLimiter.install(stalled, budgets);
         server.takeOver(stalled, new PortService.Caller(true, ConnectionPeer.direct(port.address())));
         stalled.writeInbound(Unpooled.copiedBuffer(get("/", "Connection: close\r\n"), StandardCharsets.US_ASCII));
         assertTrue(stalled.isOpen());

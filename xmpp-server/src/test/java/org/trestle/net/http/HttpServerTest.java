@@ -26,7 +26,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.trestle.net.Transports;
+import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.net.port.DetectionLimits;
 import org.trestle.net.port.SharedPort;
@@ -36,7 +36,7 @@ import org.trestle.net.port.SharedPort;
 final class HttpServerTest {
     private static final int CONTENT = 1000;
 
-    private final EventLoopGroup loops = Transports.group(2, "http-test");
+    private final EventLoopGroup loops = NettyTransportSelector.group(2, "http-test");
     private final CompletableFuture<HttpAnswer> late = new CompletableFuture<>();
     private final CompletableFuture<HttpRequest> waits = new CompletableFuture<>();
 

@@ -28,7 +28,7 @@ import org.jose4j.lang.JoseException;
 import org.jspecify.annotations.Nullable;
 import org.shredzone.acme4j.toolbox.JSON;
 import org.shredzone.acme4j.toolbox.JSONBuilder;
-import org.trestle.net.HostNames;
+import org.trestle.net.SubjectAltNames;
 import org.trestle.node.pki.PemText;
 import org.trestle.node.pki.TestCa;
 
@@ -337,7 +337,7 @@ public final class AcmeServer implements AutoCloseable {
         PKCS10CertificationRequest request = new PKCS10CertificationRequest(
                 Base64.getUrlDecoder().decode(wish.get("csr").asString()));
         if (!order.state().equals("ready")
-                || !new TreeSet<>(HostNames.all(request)).equals(new TreeSet<>(order.names))) {
+                || !new TreeSet<>(SubjectAltNames.all(request)).equals(new TreeSet<>(order.names))) {
             throw new Problem("badCSR", "the request is not for the names of the order");
         }
         order.chain = PemText.write(

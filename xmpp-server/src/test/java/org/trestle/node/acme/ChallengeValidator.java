@@ -16,7 +16,7 @@ import javax.net.ssl.SSLParameters;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import org.bouncycastle.asn1.ASN1OctetString;
-import org.trestle.net.HostNames;
+import org.trestle.net.SubjectAltNames;
 
 /** Validates a name as a CA does, with HTTP-01 (RFC 8555 8.3) or TLS-ALPN-01 (RFC 8737 3). */
 final class ChallengeValidator {
@@ -79,7 +79,7 @@ final class ChallengeValidator {
             byte[] digest =
                     MessageDigest.getInstance("SHA-256").digest(authorization.getBytes(StandardCharsets.US_ASCII));
             boolean right = "acme-tls/1".equals(socket.getApplicationProtocol())
-                    && HostNames.all(shown).equals(List.of(name))
+                    && SubjectAltNames.all(shown).equals(List.of(name))
                     && shown.getCriticalExtensionOIDs().contains(ACME_IDENTIFIER)
                     && MessageDigest.isEqual(
                             digest,

@@ -19,8 +19,8 @@ import java.util.Map;
 import java.util.function.Predicate;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.TablesImage;
-import org.trestle.cluster.api.UnreadableException;
+import org.trestle.cluster.api.TablesSnapshot;
+import org.trestle.cluster.api.UnreadableDataException;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.node.shell.UnusableFileException;
 
@@ -96,13 +96,13 @@ final class BackupSectionsTest {
                 .open(new DecryptingInputStream(afterHeader(backup()), CIPHER))
                 .close();
         InputStream plain = new DecryptingInputStream(afterHeader(backup(new ThreeEntries("files"))), CIPHER);
-        assertThrows(UnreadableException.class, () -> BackupWriter.FORMAT.open(plain));
+        assertThrows(UnreadableDataException.class, () -> BackupWriter.FORMAT.open(plain));
     }
 
     @Test
     void anAccountThatIsCreatedDuringABackupIsLeftOut() {
         tables.commit(Change.of().put("users", "old@x", new byte[0]).build());
-        TablesImage captured = tables.image();
+        TablesSnapshot captured = tables.image();
         Predicate<String> isSaved = BackupSections.savedOwners(captured, tables);
         tables.commit(Change.of().put("users", "new@x", new byte[0]).build());
         assertTrue(isSaved.test("old@x"));

@@ -7,9 +7,9 @@ import java.io.IOException;
 import java.security.SecureRandom;
 import java.time.Instant;
 import java.util.List;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.node.shell.ConsoleException;
 
 /** A backup in memory, for tests of other packages. */
@@ -48,7 +48,7 @@ public final class TestBackup {
                 for (Row row : tables.rows(table)) {
                     out.writeBoolean(true);
                     out.writeUTF(row.key());
-                    ByteFormat.bytes(out, row.value());
+                    VersionedEncoding.bytes(out, row.value());
                 }
                 out.writeBoolean(false);
             }

@@ -8,11 +8,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
+import org.trestle.node.console.DiagnosedFunction;
 import org.trestle.node.console.Finding;
-import org.trestle.node.console.ServerFunction;
 import org.trestle.node.dns.ExpectedRecords.ClusterTopology;
 import org.trestle.node.dns.ExpectedRecords.Node;
-import org.trestle.node.settings.DnsState;
+import org.trestle.node.settings.LocalDnsSettings;
 
 /** Tests that each common mistake in DNS records produces exactly its own finding. */
 final class DnsLinterTest {
@@ -31,15 +31,15 @@ final class DnsLinterTest {
     }
 
     private static List<Finding> findings(ClusterTopology site, FakeZones zones) {
-        DnsResolver resolver = zones.resolver(() -> DnsState.SYSTEM_DEFAULT);
-        DnsSurvey survey = DnsSurvey.of(resolver, ExpectedRecords.services(site))
+        DnsResolver resolver = zones.resolver(() -> LocalDnsSettings.SYSTEM_DEFAULT);
+        ResolverReplies survey = ResolverReplies.of(resolver, ExpectedRecords.services(site))
                 .toCompletableFuture()
                 .join();
         Map<String, Set<InetAddress>> nodes = ClusterTopologySource.addresses(site, resolver);
         return DnsLinter.findings(survey, ExpectedRecords.lines(site), nodes);
     }
 
-    private static void only(FakeZones zones, Set<ServerFunction> stops, String... parts) {
+    private static void only(FakeZones zones, Set<DiagnosedFunction> stops, String... parts) {
         List<Finding> found = findings(zones);
         assertEquals(1, found.size(), () -> found.toString());
         assertEquals(stops, found.get(0).stops());
@@ -58,7 +58,7 @@ final class DnsLinterTest {
     void recordsThatAreMissing() {
         only(
                 new FakeZones().server("10.0.0.53", FakeZones.correctZone("_xmpp-component.*", "")),
-                Set.of(ServerFunction.BRIDGES),
+                Set.of(DiagnosedFunction.BRIDGES),
                 "_xmpp-component._tcp.example.com has no SRV record: the resolver 10.0.0.53 says NXDOMAIN",
                 "300 IN SRV  0 1 5223 xmpp3.example.com.");
     }
@@ -98,7 +98,7 @@ final class DnsLinterTest {
     void onlyWrongPorts() {
         List<Finding> found = findings(new FakeZones().server("10.0.0.53", FakeZones.correctZone(" 5222 ", " 5209 ")));
         assertEquals(3, found.size());
-        found.forEach(each -> assertEquals(Set.of(ServerFunction.LOGINS), each.stops()));
+        found.forEach(each -> assertEquals(Set.of(DiagnosedFunction.LOGINS), each.stops()));
     }
 
     @Test

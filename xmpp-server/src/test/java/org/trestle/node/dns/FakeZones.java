@@ -13,8 +13,8 @@ import java.util.function.Supplier;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.sessions.ClusterQuery;
-import org.trestle.node.settings.DnsState;
-import org.trestle.node.settings.NodeStateManager;
+import org.trestle.node.settings.LocalDnsSettings;
+import org.trestle.node.settings.LocalNodeSettingsManager;
 import org.trestle.node.settings.SharedSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.xbill.DNS.EDNSOption;
@@ -102,7 +102,7 @@ public final class FakeZones {
     }
 
     /** Returns the command dependencies of a node that uses these resolvers and answers other nodes' checks. */
-    public DnsCommands.Dependencies node(Cluster cluster, SharedSettings settings, NodeStateManager changes) {
+    public DnsCommands.Dependencies node(Cluster cluster, SharedSettings settings, LocalNodeSettingsManager changes) {
         DnsResolver resolver = resolver(() -> changes.current().dns());
         NodeConfig.Listen listen = new NodeConfig.Listen("0.0.0.0", 5222, 5223, 5290, 8443, 0, 0, 5269);
         ClusterTopologySource sites = new ClusterTopologySource(cluster, settings, listen, List::of);
@@ -124,7 +124,7 @@ public final class FakeZones {
         }
     }
 
-    public DnsResolver resolver(Supplier<DnsState> state) {
+    public DnsResolver resolver(Supplier<LocalDnsSettings> state) {
         return new DnsResolver(state, () -> machine, OneServer::new);
     }
 

@@ -23,7 +23,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.trestle.node.console.Finding;
 import org.trestle.node.dns.ExpectedRecords.ClusterTopology;
 import org.trestle.node.dns.ExpectedRecords.Node;
-import org.trestle.node.settings.DnsState;
+import org.trestle.node.settings.LocalDnsSettings;
 import org.xbill.DNS.Type;
 
 /** Tests against a real authoritative server, NSD from NLnet Labs, which listens only on a loopback address. */
@@ -84,7 +84,7 @@ final class RealServerTest {
                 .redirectErrorStream(true)
                 .redirectOutput(directory.resolve("output").toFile())
                 .start();
-        resolver = new DnsResolver(() -> DnsState.SYSTEM_DEFAULT, () -> List.of(address));
+        resolver = new DnsResolver(() -> LocalDnsSettings.SYSTEM_DEFAULT, () -> List.of(address));
         awaitAnswer();
     }
 
@@ -115,7 +115,7 @@ final class RealServerTest {
 
     @Test
     void parsesItsResponses() {
-        DnsSurvey survey = DnsSurvey.of(resolver, ExpectedRecords.services(SITE))
+        ResolverReplies survey = ResolverReplies.of(resolver, ExpectedRecords.services(SITE))
                 .toCompletableFuture()
                 .join();
         List<Finding> found = DnsLinter.findings(

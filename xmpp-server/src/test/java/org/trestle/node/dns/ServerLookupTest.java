@@ -8,13 +8,14 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.trestle.node.settings.DnsState;
+import org.trestle.node.settings.LocalDnsSettings;
 import org.trestle.xmpp.federation.connect.FederationNetwork.Target;
 
 final class ServerLookupTest {
     private static ServerLookup lookup(String... zone) {
         return new ServerLookup(
-                new FakeZones().server("10.61.7.53", zone).resolver(() -> DnsState.SYSTEM_DEFAULT), Runnable::run);
+                new FakeZones().server("10.61.7.53", zone).resolver(() -> LocalDnsSettings.SYSTEM_DEFAULT),
+                Runnable::run);
     }
 
     private static <T> T await(CompletionStage<T> stage) throws Exception {
@@ -70,7 +71,7 @@ final class ServerLookupTest {
     void tellsAMissingNameFromASilentResolver() throws Exception {
         assertEquals(List.of(), await(lookup().addresses("missing.example.org")));
         ServerLookup silent = new ServerLookup(
-                new FakeZones().silent("10.61.7.53").resolver(() -> DnsState.SYSTEM_DEFAULT), Runnable::run);
+                new FakeZones().silent("10.61.7.53").resolver(() -> LocalDnsSettings.SYSTEM_DEFAULT), Runnable::run);
         assertThrows(ExecutionException.class, () -> await(silent.addresses("x.example.org")));
     }
 }

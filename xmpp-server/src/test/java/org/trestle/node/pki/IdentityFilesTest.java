@@ -17,9 +17,9 @@ import org.bouncycastle.asn1.x500.X500Name;
 import org.bouncycastle.asn1.x509.GeneralName;
 import org.bouncycastle.asn1.x509.KeyPurposeId;
 import org.junit.jupiter.api.Test;
-import org.trestle.net.HostNames;
 import org.trestle.net.ServerIdentity;
 import org.trestle.net.ServerTls;
+import org.trestle.net.SubjectAltNames;
 import org.trestle.node.pki.TestCa.CertificateSpec;
 import org.trestle.node.pki.TestCa.Issued;
 
@@ -169,7 +169,7 @@ final class IdentityFilesTest {
                                 new org.bouncycastle.asn1.x509.OtherName(
                                         new org.bouncycastle.asn1.ASN1ObjectIdentifier("1.3.6.1.5.5.7.8.5"),
                                         new org.bouncycastle.asn1.DERUTF8String("example.com")))));
-        assertEquals(List.of("example.com", "10.0.0.1"), HostNames.of(issued.certificate()));
+        assertEquals(List.of("example.com", "10.0.0.1"), SubjectAltNames.of(issued.certificate()));
         assertEquals(
                 List.of(
                         "example.com",
@@ -178,7 +178,7 @@ final class IdentityFilesTest {
                         "uri:https://example.com",
                         "directory:CN=Somebody",
                         "other:example.com"),
-                HostNames.all(issued.certificate()));
+                SubjectAltNames.all(issued.certificate()));
     }
 
     @Test

@@ -20,13 +20,13 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.sim.LocalTables;
-import org.trestle.net.HostNames;
 import org.trestle.net.ServerIdentity;
-import org.trestle.net.ServerKeys;
+import org.trestle.net.SniKeyManager;
+import org.trestle.net.SubjectAltNames;
 import org.trestle.node.config.ConfigFile;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.settings.HostedDomain;
-import org.trestle.node.settings.NodeState;
+import org.trestle.node.settings.LocalNodeSettings;
 import org.trestle.node.settings.SharedSettings;
 
 final class NodeCertificatesTest {
@@ -36,12 +36,12 @@ final class NodeCertificatesTest {
     Path data;
 
     private NodeCertificates keys;
-    private NodeState state;
+    private LocalNodeSettings state;
 
     @BeforeEach
     void start() throws Exception {
         done(settings.domain("example.com"));
-        state = NodeState.read(data);
+        state = LocalNodeSettings.read(data);
         keys = new NodeCertificates(
                 NodeConfig.read(ConfigFile.read(null), data),
                 PkiDirectory.in(data),
@@ -80,7 +80,7 @@ final class NodeCertificatesTest {
     void theSelfSignedCertificateNamesAllDomainsWithoutOneOfTheirOwn() throws Exception {
         done(settings.add(new HostedDomain("example.net", null)));
         keys.renew(state);
-        List<String> names = HostNames.of(keys.own().chain().get(0));
+        List<String> names = SubjectAltNames.of(keys.own().chain().get(0));
         assertTrue(names.containsAll(List.of("example.com", "example.net")), names.toString());
     }
 
@@ -121,7 +121,7 @@ final class NodeCertificatesTest {
     }
 
     private String shownFor(String domain) throws Exception {
-        ServerKeys chosen = keys.keys();
+        SniKeyManager chosen = keys.keys();
         SSLEngine engine = SSLContext.getDefault().createSSLEngine(domain, 5222);
         String alias = chosen.chooseEngineServerAlias("EC", null, engine);
         X509Certificate[] chain = Objects.requireNonNull(chosen.getCertificateChain(alias));

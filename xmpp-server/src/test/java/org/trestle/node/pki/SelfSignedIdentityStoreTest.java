@@ -11,8 +11,8 @@ import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.trestle.net.HostNames;
 import org.trestle.net.ServerIdentity;
+import org.trestle.net.SubjectAltNames;
 
 final class SelfSignedIdentityStoreTest {
     private static final Instant NOW = Instant.now();
@@ -26,7 +26,7 @@ final class SelfSignedIdentityStoreTest {
         ServerIdentity made = selfSigned.identity(List.of("bücher.example", "127.0.0.1"), NOW);
         assertEquals(
                 List.of("xn--bcher-kva.example", "127.0.0.1"),
-                HostNames.of(made.chain().get(0)));
+                SubjectAltNames.of(made.chain().get(0)));
         assertEquals(
                 made.chain(),
                 selfSigned.identity(List.of("bücher.example", "127.0.0.1"), NOW).chain());
@@ -42,7 +42,7 @@ final class SelfSignedIdentityStoreTest {
                 selfSigned.identity(List.of("example.com"), more, NOW).chain());
         assertEquals(
                 List.of("example.org", "xmpp1.example.com"),
-                HostNames.of(
+                SubjectAltNames.of(
                         selfSigned.identity(List.of("example.org"), more, NOW).certificate()));
     }
 
@@ -54,12 +54,13 @@ final class SelfSignedIdentityStoreTest {
                 first.chain(),
                 selfSigned.identity(List.of("example.com", "127.0.0.1"), NOW).chain());
         assertEquals(
-                List.of("example.com", "127.0.0.1"), HostNames.of(first.chain().get(0)));
+                List.of("example.com", "127.0.0.1"),
+                SubjectAltNames.of(first.chain().get(0)));
         assertEquals(
                 PosixFilePermissions.fromString("rw-------"),
                 Files.getPosixFilePermissions(data.resolve("tls/self.key")));
         ServerIdentity named = selfSigned.identity(List.of("example.org"), NOW);
-        assertEquals(List.of("example.org"), HostNames.of(named.chain().get(0)));
+        assertEquals(List.of("example.org"), SubjectAltNames.of(named.chain().get(0)));
         ServerIdentity later = selfSigned.identity(List.of("example.org"), NOW.plus(Duration.ofDays(820)));
         assertEquals(false, later.chain().equals(named.chain()));
     }

@@ -18,8 +18,8 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
-import org.trestle.auth.accounts.TableAccounts;
-import org.trestle.auth.callbridge.TableCallBridges;
+import org.trestle.auth.accounts.ReplicatedAccountStore;
+import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
@@ -47,8 +47,10 @@ final class SessionQueryTest {
     private final LocalNode node = new LocalNode();
     private final SharedSettings settings = new SharedSettings(node.tables());
     private final KeyDerivation derivation = new KeyDerivation(new SecureRandom(), 1, 16);
-    private final TableAccounts accounts = new TableAccounts(node.tables(), derivation, InstantSource.system());
-    private final TableCallBridges callBridges = new TableCallBridges(node.tables(), new SecureRandom());
+    private final ReplicatedAccountStore accounts =
+            new ReplicatedAccountStore(node.tables(), derivation, InstantSource.system());
+    private final ReplicatedCallBridgeStore callBridges =
+            new ReplicatedCallBridgeStore(node.tables(), new SecureRandom());
     private final DirectorySessionLister entries =
             new DirectorySessionLister(node.directory(), accounts, callBridges, settings);
     private final FakeNodeRpc there = new FakeNodeRpc(Map.of());
@@ -156,7 +158,7 @@ final class SessionQueryTest {
     void pagesIncludeTheSessionsOfAnEarlierRelease() {
         there.register(
                 "sessions",
-                filter -> CompletableFuture.completedFuture(TextRows.encode(List.of(
+                filter -> CompletableFuture.completedFuture(RpcRowCodec.encode(List.of(
                         List.of("2"),
                         List.of("a@example.com/a", "session", "192.0.2.7", "tls", NOON.toString()),
                         List.of("c@example.com/a", "session", "192.0.2.7", "tls", NOON.toString())))));
@@ -212,8 +214,8 @@ final class SessionQueryTest {
     @Test
     void rowsMayGainFieldsInLaterReleases() {
         byte[] grown = "[[\"a\",\"b\",{\"c\":1},\"new\"],[]]".getBytes(StandardCharsets.UTF_8);
-        assertEquals(List.of(List.of("a", "b", "new"), List.of()), TextRows.decode(grown));
-        assertThrows(UncheckedIOException.class, () -> TextRows.decode("[[\"a".getBytes(StandardCharsets.UTF_8)));
+        assertEquals(List.of(List.of("a", "b", "new"), List.of()), RpcRowCodec.decode(grown));
+        assertThrows(UncheckedIOException.class, () -> RpcRowCodec.decode("[[\"a".getBytes(StandardCharsets.UTF_8)));
     }
 
     private record ThreeNodeCluster(NodeId self, NodeRpc rpc) implements Cluster {

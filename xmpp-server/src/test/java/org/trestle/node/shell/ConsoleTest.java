@@ -82,7 +82,8 @@ final class ConsoleTest {
         try (ConsoleServer server = ConsoleServer.open(directory, 2, (invocation, terminal) -> {
             String name = invocation.arguments().get(0);
             try {
-                NewFile file = terminal.create(name, invocation.arguments().contains("replace"));
+                AtomicFileOutputStream file =
+                        terminal.create(name, invocation.arguments().contains("replace"));
                 for (int i = 0; i < 200; i++) {
                     file.write(some);
                 }

@@ -29,8 +29,8 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.api.Failures;
-import org.trestle.net.Transports;
+import org.trestle.cluster.api.FailureCauses;
+import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.net.port.DetectionLimits;
 import org.trestle.net.port.SharedPort;
@@ -46,7 +46,7 @@ final class SocksProxyTest {
     private static final String HASH = "ab".repeat(20);
 
     private final InMemoryMembers members = new InMemoryMembers();
-    private final EventLoopGroup loops = Transports.group(2, "socks");
+    private final EventLoopGroup loops = NettyTransportSelector.group(2, "socks");
     private final List<InMemoryMembers.Member> nodes = new ArrayList<>();
     private final List<SocksProxy> proxies = new ArrayList<>();
     private final List<SharedPort> ports = new ArrayList<>();
@@ -113,7 +113,7 @@ final class SocksProxyTest {
 
     private StanzaError.Condition refusal(int node, String hash) {
         return ((StanzaErrorException)
-                        Failures.cause(assertThrows(ExecutionException.class, () -> activate(node, hash))))
+                        FailureCauses.cause(assertThrows(ExecutionException.class, () -> activate(node, hash))))
                 .error()
                 .condition();
     }

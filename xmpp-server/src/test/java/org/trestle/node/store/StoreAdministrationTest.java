@@ -122,7 +122,7 @@ final class StoreAdministrationTest extends StoreFixture {
 
     private List<String> remove(int leaving, boolean force) throws Exception {
         List<String> warnings = new ArrayList<>();
-        await(new GuardedMembership(null, cluster.node(0).cluster, store(0), member -> 0)
+        await(new MemberRemovalGuard(null, cluster.node(0).cluster, store(0), member -> 0)
                 .check(cluster.node(leaving).id, force, warnings::add));
         return warnings;
     }

@@ -3,13 +3,13 @@ package org.trestle.node.syslog;
 import java.time.Instant;
 import org.trestle.node.diagnostics.log.LogBuffer;
 import org.trestle.node.diagnostics.log.LogLine;
-import org.trestle.node.settings.NodeStateManager;
+import org.trestle.node.settings.LocalNodeSettingsManager;
 
 /** Provides a log with three lines. */
 public final class FakeLog {
     private FakeLog() {}
 
-    public static SyslogCommands of(NodeStateManager changes) {
+    public static SyslogCommands of(LocalNodeSettingsManager changes) {
         LogBuffer buffer = new LogBuffer();
         Syslog syslog = new Syslog("xmpp1", buffer);
         Instant at = Instant.parse("2026-11-21T15:30:00Z");

@@ -27,9 +27,9 @@ import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.diagnostics.log.LogBuffer;
 import org.trestle.node.diagnostics.log.LogLine;
 import org.trestle.node.pki.SelfSignedIdentityStore;
-import org.trestle.node.settings.SyslogState;
-import org.trestle.node.settings.SyslogState.Server;
-import org.trestle.node.settings.SyslogState.Transport;
+import org.trestle.node.settings.LocalSyslogSettings;
+import org.trestle.node.settings.LocalSyslogSettings.Server;
+import org.trestle.node.settings.LocalSyslogSettings.Transport;
 
 /** Tests log forwarding against local syslog servers. */
 @Timeout(60)
@@ -51,7 +51,7 @@ final class SyslogTest {
 
     private void send(Transport transport, int port, @Nullable String trust) {
         Server server = new Server("127.0.0.1", port, transport, trust);
-        syslog.configure(SyslogState.NONE.with(server).withEnabled(true));
+        syslog.configure(LocalSyslogSettings.NONE.with(server).withEnabled(true));
     }
 
     private void logLine(String message) {

@@ -11,10 +11,10 @@ import java.time.Instant;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
-import org.trestle.net.ServerKeys;
+import org.trestle.net.SniKeyManager;
 import org.trestle.node.config.ConfigFile;
 import org.trestle.node.pki.SelfSignedIdentityStore;
-import org.trestle.node.settings.TurnState;
+import org.trestle.node.settings.LocalTurnSettings;
 import org.trestle.turn.credentials.CredentialSnapshot;
 import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.relay.AlternateServers;
@@ -34,13 +34,17 @@ public final class LoopbackRelay implements AutoCloseable {
                               relay-ports = "31000-31999"
                             }
                             """.formatted(freePort()))));
-        ServerKeys keys = new ServerKeys(new SelfSignedIdentityStore(directory, new SecureRandom())
+        SniKeyManager keys = new SniKeyManager(new SelfSignedIdentityStore(directory, new SecureRandom())
                 .identity(List.of("127.0.0.1"), Instant.now()));
         CredentialSnapshot snapshot = CredentialSnapshot.of(config.users());
         InetAddress loopback = InetAddress.getByName("127.0.0.1");
         relay = NodeRelay.start(
                         RelayAddressPlanner.plan(
-                                config, TurnState.AS_CONFIGURED, "0.0.0.0", "127.0.0.1", words -> List.of(loopback)),
+                                config,
+                                LocalTurnSettings.AS_CONFIGURED,
+                                "0.0.0.0",
+                                "127.0.0.1",
+                                words -> List.of(loopback)),
                         new NodeRelay.Dependencies(
                                 "trestle",
                                 () -> snapshot,

@@ -21,10 +21,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
-import org.trestle.net.ServerKeys;
+import org.trestle.net.SniKeyManager;
 import org.trestle.node.config.ConfigFile;
 import org.trestle.node.pki.SelfSignedIdentityStore;
-import org.trestle.node.settings.TurnState;
+import org.trestle.node.settings.LocalTurnSettings;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.turn.credentials.CredentialSnapshot;
 import org.trestle.turn.journal.RelayEventLogger;
@@ -71,13 +71,17 @@ final class NodeRelayTest {
                               quotas.allocations-per-address = 3
                             }
                             """.formatted(freePort()))));
-        ServerKeys keys = new ServerKeys(new SelfSignedIdentityStore(directory, new SecureRandom())
+        SniKeyManager keys = new SniKeyManager(new SelfSignedIdentityStore(directory, new SecureRandom())
                 .identity(List.of("127.0.0.1"), Instant.now()));
         CredentialSnapshot snapshot = CredentialSnapshot.of(config.users());
         InetAddress loopback = InetAddress.getByName("127.0.0.1");
         relay = NodeRelay.start(
                         RelayAddressPlanner.plan(
-                                config, TurnState.AS_CONFIGURED, "0.0.0.0", "127.0.0.1", words -> List.of(loopback)),
+                                config,
+                                LocalTurnSettings.AS_CONFIGURED,
+                                "0.0.0.0",
+                                "127.0.0.1",
+                                words -> List.of(loopback)),
                         new NodeRelay.Dependencies(
                                 "trestle",
                                 () -> snapshot,
@@ -98,7 +102,7 @@ final class NodeRelayTest {
     @Test
     void publicAddressNeedsARelayAddressOfItsFamily() {
         RelayPlan plan = relay.plan();
-        TurnState outside = TurnState.AS_CONFIGURED.withPublicAddress("2001:db8::9");
+        LocalTurnSettings outside = LocalTurnSettings.AS_CONFIGURED.withPublicAddress("2001:db8::9");
         String refusal = String.valueOf(assertThrows(
                         ConsoleException.class,
                         () -> RelayAddressPlanner.plan(
@@ -151,7 +155,7 @@ final class NodeRelayTest {
         return relay.move(next).toCompletableFuture().get(SECONDS, TimeUnit.SECONDS);
     }
 
-    private RelayPlan planned(TurnState state) throws Exception {
+    private RelayPlan planned(LocalTurnSettings state) throws Exception {
         RelayPlan plan = relay.plan();
         return RelayAddressPlanner.plan(plan.config(), state, "0.0.0.0", "127.0.0.1", words -> plan.listen());
     }
@@ -159,7 +163,7 @@ final class NodeRelayTest {
     /** Nothing listens on the public address, as behind a NAT without hairpinning. */
     @Test
     void allocationsReachEachOtherAtAnUnreachablePublicAddress() throws Exception {
-        move(planned(TurnState.AS_CONFIGURED.withPublicAddress("127.0.9.1")));
+        move(planned(LocalTurnSettings.AS_CONFIGURED.withPublicAddress("127.0.9.1")));
         RelayProbeResult verdict = probe(LOGIN, Protocol.UDP);
         assertEquals(Outcome.RELAYED, verdict.outcome(), verdict.message());
         assertTrue(verdict.message().contains("127.0.9.1"), verdict.message());
@@ -167,16 +171,16 @@ final class NodeRelayTest {
 
     @Test
     void announcesADirectHostOnlyIfClusterTrafficUsesTheSameAddress() throws Exception {
-        RelayPlan plan = planned(TurnState.AS_CONFIGURED.withPublicAddress("127.0.9.1"));
-        assertEquals("127.0.0.1", DirectRoutePlanner.directHost(plan, DirectRoutePlanner.resolve("127.0.0.1")));
-        assertEquals("", DirectRoutePlanner.directHost(plan, DirectRoutePlanner.resolve("127.0.9.1")));
+        RelayPlan plan = planned(LocalTurnSettings.AS_CONFIGURED.withPublicAddress("127.0.9.1"));
+        assertEquals("127.0.0.1", NatBypassRoutePlanner.directHost(plan, NatBypassRoutePlanner.resolve("127.0.0.1")));
+        assertEquals("", NatBypassRoutePlanner.directHost(plan, NatBypassRoutePlanner.resolve("127.0.9.1")));
     }
 
     /** An operator may specify the relay's current addresses in a different way. */
     @Test
     void equivalentSettingsDoNotMoveTheRelay() throws Exception {
-        TurnState configured = TurnState.AS_CONFIGURED;
-        for (TurnState same : List.of(
+        LocalTurnSettings configured = LocalTurnSettings.AS_CONFIGURED;
+        for (LocalTurnSettings same : List.of(
                 configured.withPublicAddress(""), configured.withTlsPort(0), configured.withListen(List.of("lo")))) {
             assertTrue(planned(same).hasSameAddresses(relay.plan()), same::toString);
         }
@@ -187,7 +191,7 @@ final class NodeRelayTest {
     @Test
     void aRelayThatRunsGetsAnotherPortForTls() throws Exception {
         int port = freePort();
-        assertEquals(0, move(planned(TurnState.AS_CONFIGURED.withTlsPort(port))));
+        assertEquals(0, move(planned(LocalTurnSettings.AS_CONFIGURED.withTlsPort(port))));
         ProbeTarget secured = new ProbeTarget("node1", new InetSocketAddress("127.0.0.1", port), Protocol.TLS);
         RelayProbeResult verdict = new RelayProbe(LOGIN, new SecureRandom(), TIMEOUT_FACTOR).run(secured, secured);
         assertEquals(Outcome.RELAYED, verdict.outcome(), verdict.message());

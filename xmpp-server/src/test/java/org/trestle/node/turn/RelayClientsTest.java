@@ -23,10 +23,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
-import org.trestle.net.ServerKeys;
+import org.trestle.net.SniKeyManager;
 import org.trestle.node.config.ConfigFile;
 import org.trestle.node.pki.SelfSignedIdentityStore;
-import org.trestle.node.settings.TurnState;
+import org.trestle.node.settings.LocalTurnSettings;
 import org.trestle.turn.credentials.CredentialSnapshot;
 import org.trestle.turn.journal.RelayEventLogger;
 import org.trestle.turn.net.NetCounters;
@@ -65,11 +65,15 @@ final class RelayClientsTest {
                                   limits.connections-per-address = 2
                                 }
                                 """.formatted(free))));
-        ServerKeys keys = new ServerKeys(new SelfSignedIdentityStore(directory, new SecureRandom())
+        SniKeyManager keys = new SniKeyManager(new SelfSignedIdentityStore(directory, new SecureRandom())
                 .identity(List.of("127.0.0.1"), Instant.now()));
         relay = NodeRelay.start(
                         RelayAddressPlanner.plan(
-                                config, TurnState.AS_CONFIGURED, "0.0.0.0", "127.0.0.1", words -> List.of(loopback)),
+                                config,
+                                LocalTurnSettings.AS_CONFIGURED,
+                                "0.0.0.0",
+                                "127.0.0.1",
+                                words -> List.of(loopback)),
                         new NodeRelay.Dependencies(
                                 "trestle",
                                 () -> CredentialSnapshot.of(config.users()),

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.node.config.ConfigFile;
-import org.trestle.node.settings.TurnState;
+import org.trestle.node.settings.LocalTurnSettings;
 
 final class RelayNameFinderTest {
     @TempDir
@@ -40,7 +40,7 @@ final class RelayNameFinderTest {
     }
 
     private RelayPlan plan(String address, @Nullable String outer) throws Exception {
-        TurnState state = TurnState.AS_CONFIGURED.withPublicAddress(outer);
+        LocalTurnSettings state = LocalTurnSettings.AS_CONFIGURED.withPublicAddress(outer);
         List<InetAddress> listen = List.of(InetAddress.getByName(address));
         Path file = Files.writeString(directory.resolve("turn.conf"), "");
         return RelayAddressPlanner.plan(

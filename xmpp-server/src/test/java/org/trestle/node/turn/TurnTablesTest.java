@@ -223,10 +223,10 @@ final class TurnTablesTest {
                 "turn1.example.com",
                 "turn2.example.com",
                 12);
-        byte[] now = TurnRows.encode(relay);
+        byte[] now = TurnRowCodec.encode(relay);
         // The first format lacks the last two strings, each of which has a length prefix.
         byte[] then = Arrays.copyOf(now, now.length - 2 * Short.BYTES - "turn2.example.com".length());
-        RelayAnnouncement read = present(TurnRows.relay(new Row("relays", "1f00000000000001", then, 1)));
+        RelayAnnouncement read = present(TurnRowCodec.relay(new Row("relays", "1f00000000000001", then, 1)));
         assertEquals("turn1.example.com", read.certificateName());
         assertEquals("", read.tlsHost());
         assertEquals(443, read.sharedPort());

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.net.http.HttpLimits;
 import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.upload.catalog.SlotIssuer;
@@ -300,7 +300,7 @@ final class UploadHttpTest {
 
     private StanzaError refusal(BareJid account) {
         Throwable failure = assertThrows(ExecutionException.class, () -> node.slot(account, "x", 1, null));
-        return ((StanzaErrorException) Failures.cause(failure)).error();
+        return ((StanzaErrorException) FailureCauses.cause(failure)).error();
     }
 
     @Test

@@ -27,11 +27,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.net.http.HttpLimits;
 import org.trestle.node.diagnostics.alarms.Alarm;
-import org.trestle.node.store.GuardedMembership;
+import org.trestle.node.store.MemberRemovalGuard;
 import org.trestle.node.upload.catalog.UploadPolicy;
 import org.trestle.node.upload.catalog.UploadRecord;
 import org.trestle.node.upload.catalog.UploadSettingsStore;
@@ -116,9 +116,9 @@ final class UploadReplicationTest {
         UploadRecord upload = node.service.store.all().findFirst().orElseThrow();
         node.service.store.save(upload.with(onlyFile()
                 .at(List.of(node.member.self(), new NodeId("f".repeat(16))), false)));
-        CompletionStage<Void> removal = new GuardedMembership(null, node.member, null, node.service::soleCopies)
+        CompletionStage<Void> removal = new MemberRemovalGuard(null, node.member, null, node.service::soleCopies)
                 .remove(node.member.self(), false, step -> {});
-        assertTrue(Failures.describe(assertThrows(
+        assertTrue(FailureCauses.describe(assertThrows(
                         ExecutionException.class,
                         () -> removal.toCompletableFuture().get()))
                 .contains("only copy of 1 uploaded file"));

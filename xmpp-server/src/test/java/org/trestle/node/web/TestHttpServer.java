@@ -15,7 +15,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
-import org.trestle.net.Transports;
+import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.http.HttpLimits;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.http.HttpServer;
@@ -25,7 +25,7 @@ import org.trestle.net.port.SharedPort;
 
 /** Serves routes on a real loopback port and provides an HTTP client for them. */
 public final class TestHttpServer implements AutoCloseable {
-    private final EventLoopGroup loops = Transports.group(2, "door");
+    private final EventLoopGroup loops = NettyTransportSelector.group(2, "door");
     private final HttpClient client = HttpClient.newHttpClient();
     private final HttpServer server;
     private final SharedPort port;

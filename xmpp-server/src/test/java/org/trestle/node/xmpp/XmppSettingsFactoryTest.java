@@ -11,7 +11,7 @@ import java.time.Instant;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.trestle.net.ServerKeys;
+import org.trestle.net.SniKeyManager;
 import org.trestle.net.buffer.BufferBudgets;
 import org.trestle.node.config.ConfigFile;
 import org.trestle.node.config.NodeConfig;
@@ -50,7 +50,7 @@ final class XmppSettingsFactoryTest {
 
     private XmppSettings settings(String options, String... listen) throws Exception {
         Options config = ConfigFile.read(Files.writeString(data.resolve("trestle.conf"), options));
-        ServerKeys keys = new ServerKeys(
+        SniKeyManager keys = new SniKeyManager(
                 new SelfSignedIdentityStore(data, new SecureRandom()).identity(List.of("example.com"), Instant.now()));
         return new XmppSettingsFactory(
                         NodeConfig.read(config, data),

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
-import org.trestle.cluster.api.RecordHead;
+import org.trestle.cluster.api.StoreRecordSequenceHead;
 import org.trestle.cluster.api.Tables;
 import org.trestle.store.ArchiveEntry;
 import org.trestle.store.ArchiveName;
@@ -108,7 +108,7 @@ final class PostgresStoreTest extends StoreConformance {
     protected void afterWrite() throws Exception {
         enable();
         ArchiveShipper shipper = new ArchiveShipper(store, tables);
-        RecordHead head = Objects.requireNonNull(store.head());
+        StoreRecordSequenceHead head = Objects.requireNonNull(store.head());
         long shipped = shipper.shipBatch(database, head, PostgresDatabase.RESPONSE_TIMEOUT);
         assertEquals(head.sequence(), shipped);
         cluster.runUntil(

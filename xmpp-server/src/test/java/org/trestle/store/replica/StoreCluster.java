@@ -35,9 +35,9 @@ import org.trestle.cluster.api.NodeRpc;
 import org.trestle.cluster.log.StateMachine;
 import org.trestle.cluster.sim.LocalLog;
 import org.trestle.cluster.state.ClusterState;
+import org.trestle.cluster.state.MemberCommandSubmitter;
 import org.trestle.cluster.state.MemberRecord;
-import org.trestle.cluster.state.NodeCommands;
-import org.trestle.cluster.state.StateTables;
+import org.trestle.cluster.state.StateMachineTables;
 import org.trestle.cluster.time.Timers;
 
 /** Stores with real files on an in-memory log, with a clock that only the test advances. Node 0 is the leader. */
@@ -62,7 +62,7 @@ public final class StoreCluster implements AutoCloseable, Timers {
             member.start();
             await(member.tables.commit(member.state.memberRowsChange(member.id, 1 << 30)));
             NodeAddress address = new NodeAddress("127.0.0.1", 5290 + i);
-            await(new NodeCommands(() -> log).up(new MemberRecord(member.id, "node" + i, address, address)));
+            await(new MemberCommandSubmitter(() -> log).up(new MemberRecord(member.id, "node" + i, address, address)));
         }
     }
 
@@ -150,8 +150,8 @@ public final class StoreCluster implements AutoCloseable, Timers {
         public final NodeId id;
         public final Path files;
         public ClusterState state;
-        public StateTables tables;
-        public StoreFeed feed;
+        public StateMachineTables tables;
+        public CommittedRecordDispatcher feed;
         public ReplicatedStore store;
         public Cluster cluster;
         public SimpleMeterRegistry registry;
@@ -184,9 +184,10 @@ public final class StoreCluster implements AutoCloseable, Timers {
 
         private void create() {
             state = new ClusterState();
-            feed = new StoreFeed(files);
+            feed = new CommittedRecordDispatcher(files);
             state.recordSink(feed);
-            tables = new StateTables(state, () -> log, index -> CompletableFuture.completedFuture(null)).declaredOnly();
+            tables = new StateMachineTables(state, () -> log, index -> CompletableFuture.completedFuture(null))
+                    .declaredOnly();
             cluster = (Cluster) Proxy.newProxyInstance(
                     Cluster.class.getClassLoader(),
                     new Class<?>[] {Cluster.class},

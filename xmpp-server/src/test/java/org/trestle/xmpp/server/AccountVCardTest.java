@@ -15,7 +15,7 @@ import java.util.Set;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.trestle.xmpp.feature.pubsub.AccountContent;
+import org.trestle.xmpp.feature.pubsub.AccountPepDataAccess;
 import org.trestle.xmpp.feature.pubsub.model.PubSubAffiliation;
 import org.trestle.xmpp.feature.pubsub.model.PubSubNamespaces;
 import org.trestle.xmpp.feature.pubsub.model.PublishedItem;
@@ -131,8 +131,8 @@ final class AccountVCardTest extends PubSubFixture {
 
     @Test
     void importsAndExportsWithoutASession() throws Exception {
-        AccountContent content =
-                new AccountContent(cluster.node(1), cluster.node(1).store, cluster.timers, cluster.loop());
+        AccountPepDataAccess content =
+                new AccountPepDataAccess(cluster.node(1), cluster.node(1).store, cluster.timers, cluster.loop());
         await(content.setVCard(ALICE, Element.parse(vCard("<FN>Old</FN><URL>u</URL>" + PHOTO))));
         await(content.mergeVCard(ALICE, Element.parse(vCard("<FN>New</FN>"))));
         await(content.putPrivateXml(ALICE, Element.parse("<s xmlns='urn:test'>1</s>")));
@@ -147,7 +147,7 @@ final class AccountVCardTest extends PubSubFixture {
                 vCard("<FN>New</FN><URL>u</URL>" + PHOTO),
                 PubSubClient.text(await(content.vCard(ALICE)).orElseThrow()));
         assertEquals(List.of(Element.parse("<s xmlns='urn:test'>1</s>")), await(content.privateXml(ALICE)));
-        AccountContent.NodeContent exported = await(content.nodes(ALICE)).get(0);
+        AccountPepDataAccess.NodeContent exported = await(content.nodes(ALICE)).get(0);
         assertEquals(Set.of(BOB), exported.node().subscriptions());
         assertEquals(
                 items.stream().map(PublishedItem::id).toList(),

@@ -25,7 +25,7 @@ import org.trestle.xmpp.feature.AdHocCommand;
 import org.trestle.xmpp.feature.AdHocStep;
 import org.trestle.xmpp.feature.ExternalServices;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FeatureHost;
+import org.trestle.xmpp.feature.FeatureDispatcher;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.adhoc.AdHocFeature;
 import org.trestle.xmpp.form.DataForm;
@@ -48,7 +48,7 @@ final class AdHocTest {
     private static final Jid BOB = Jid.of("bob@trestle.test/b");
 
     private TestCluster cluster;
-    private FeatureHost host;
+    private FeatureDispatcher host;
     private final List<Iq> answers = new ArrayList<>();
     private @Nullable CompletableFuture<AdHocStep> slow;
 
@@ -67,7 +67,7 @@ final class AdHocTest {
                 ExternalServices.NONE,
                 cluster.timers,
                 node.registry);
-        host = new FeatureHost(
+        host = new FeatureDispatcher(
                 List.of(new AdHocFeature()),
                 site,
                 new RouteHooks(),

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.trestle.auth.accounts.TableAccounts;
+import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
@@ -113,8 +113,8 @@ final class AdminTest {
         return stage.toCompletableFuture().get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
     }
 
-    private TableAccounts accounts(int node) {
-        return (TableAccounts) cluster.node(node).accounts;
+    private ReplicatedAccountStore accounts(int node) {
+        return (ReplicatedAccountStore) cluster.node(node).accounts;
     }
 
     @Test

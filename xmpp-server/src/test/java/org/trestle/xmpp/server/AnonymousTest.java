@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.trestle.auth.accounts.AnonymousNames;
+import org.trestle.auth.accounts.AnonymousUsernames;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
@@ -31,7 +31,7 @@ final class AnonymousTest {
     @BeforeEach
     void start() throws Exception {
         cluster = new TestCluster(2);
-        guest = cluster.node(0).client(AnonymousNames.next(), "g");
+        guest = cluster.node(0).client(AnonymousUsernames.next(), "g");
         alice = cluster.node(1).client("alice", "a");
     }
 
@@ -124,7 +124,7 @@ final class AnonymousTest {
         guest.jid = unauthenticated.jid;
         assertInstanceOf(ResumeResult.Failed.class, guest.resume(cluster.node(0), unauthenticated, id, 0));
 
-        Peer again = new Peer(cluster.loop(), BareJid.of(AnonymousNames.next() + "@" + TestCluster.DOMAIN));
+        Peer again = new Peer(cluster.loop(), BareJid.of(AnonymousUsernames.next() + "@" + TestCluster.DOMAIN));
         guest.jid = again.jid;
         assertInstanceOf(ResumeResult.Resumed.class, guest.resume(cluster.node(0), again, id, 0));
         assertEquals(before, again.expectMessage("meanwhile").to());
@@ -144,7 +144,7 @@ final class AnonymousTest {
         String id = guest.enable(true, 0);
         assertNotNull(id);
         guest.breakConnection();
-        Peer other = new Peer(cluster.loop(), BareJid.of(AnonymousNames.next() + "@" + TestCluster.DOMAIN));
+        Peer other = new Peer(cluster.loop(), BareJid.of(AnonymousUsernames.next() + "@" + TestCluster.DOMAIN));
         guest.jid = other.jid;
         assertInstanceOf(ResumeResult.Failed.class, guest.resume(cluster.node(0), other, id, 0));
     }

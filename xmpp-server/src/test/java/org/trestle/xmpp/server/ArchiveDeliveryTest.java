@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.api.RecordHead;
+import org.trestle.cluster.api.StoreRecordSequenceHead;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.Setting;
 import org.trestle.xmpp.stanza.Message;
@@ -172,7 +172,8 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
         bob.expectMessage("first");
         TestCluster.Node node = cluster.node(1);
         Peer withoutArchive = node.client("visitor", "v");
-        node.records.headReplaced(RecordHead.of(node.tables.get(RecordHead.TABLE, RecordHead.KEY)));
+        node.records.headReplaced(StoreRecordSequenceHead.of(
+                node.tables.get(StoreRecordSequenceHead.TABLE, StoreRecordSequenceHead.KEY)));
         assertEquals(StreamError.Condition.RESET, bob.ended().condition());
         withoutArchive.expectNothing();
         alice.expectNothing();

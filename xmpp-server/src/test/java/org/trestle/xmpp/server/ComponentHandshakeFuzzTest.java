@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.trestle.cluster.time.SystemTimers;
-import org.trestle.net.Transports;
+import org.trestle.net.NettyTransportSelector;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stream.c2s.ClientSettings;
 import org.trestle.xmpp.stream.component.ComponentSettings;
@@ -33,7 +33,7 @@ final class ComponentHandshakeFuzzTest {
 
     @BeforeAll
     static void start() throws Exception {
-        loops = Transports.group(1, "handshakes");
+        loops = NettyTransportSelector.group(1, "handshakes");
         cluster = new TestCluster(1);
         TestCluster.Node node = cluster.node(0);
         List<InetSocketAddress> any = List.of(new InetSocketAddress("127.0.0.1", 0));

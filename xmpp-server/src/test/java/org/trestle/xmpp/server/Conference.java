@@ -22,7 +22,7 @@ import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
-import org.trestle.xmpp.stream.WebQuery;
+import org.trestle.xmpp.stream.ConferenceUrlParameters;
 import org.trestle.xmpp.xml.Element;
 
 /** A cluster with Jitsi Meet at {@code meet.test}. The focus is on the first node, and participants can be on any. */
@@ -63,7 +63,8 @@ final class Conference implements AutoCloseable {
     /** Logs in an anonymous user whose browser has opened this meeting's page. */
     Peer participant(int node, String room) throws Exception {
         BareJid anonymous = BareJid.of(UUID.randomUUID() + "@" + DOMAIN);
-        return Peer.bind(cluster.node(node), cluster.loop(), anonymous, null, new WebQuery(room, "", "", ""));
+        return Peer.bind(
+                cluster.node(node), cluster.loop(), anonymous, null, new ConferenceUrlParameters(room, "", "", ""));
     }
 
     static BareJid room(String name) {

@@ -22,11 +22,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.auth.accounts.Accounts;
-import org.trestle.auth.accounts.DeletedNames;
+import org.trestle.auth.accounts.DeletedAccountTombstones;
+import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.auth.accounts.ServedDomains;
-import org.trestle.auth.accounts.TableAccounts;
 import org.trestle.auth.callbridge.CallBridges;
-import org.trestle.auth.callbridge.TableCallBridges;
+import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
@@ -50,7 +50,7 @@ final class DeletedAccountsTest extends RoomFixture {
     private static final String KIM = "kim@trestle.test";
 
     private final KeyDerivation derivation = new KeyDerivation(new SecureRandom(), 1, 100);
-    private DeletedNameCleanup cleanup;
+    private TombstoneCleanupTask cleanup;
     private Accounts accounts;
     private CallBridges bridges;
     private Tables tables;
@@ -61,9 +61,10 @@ final class DeletedAccountsTest extends RoomFixture {
         cluster.withReplication();
         TestCluster.Node node = cluster.node(1);
         tables = node.tables;
-        cleanup = new DeletedNameCleanup(node, node.store, cluster.timers, Runnable::run, node.registry);
-        accounts = new TableAccounts(tables, derivation, cluster.timers::now, ServedDomains.ANY, cleanup.names());
-        bridges = new TableCallBridges(tables, new SecureRandom(), cleanup.names());
+        cleanup = new TombstoneCleanupTask(node, node.store, cluster.timers, Runnable::run, node.registry);
+        accounts =
+                new ReplicatedAccountStore(tables, derivation, cluster.timers::now, ServedDomains.ANY, cleanup.names());
+        bridges = new ReplicatedCallBridgeStore(tables, new SecureRandom(), cleanup.names());
         awaitCleanup();
         assertTrue(cleanup.names().isTracked());
         await(accounts.add(KIM, "first", false));
@@ -82,7 +83,7 @@ final class DeletedAccountsTest extends RoomFixture {
 
     private void awaitCleanup() throws Exception {
         for (int i = 0; i < 2; i++) {
-            cluster.timers.advance(DeletedNameCleanup.RETRY_DELAY);
+            cluster.timers.advance(TombstoneCleanupTask.RETRY_DELAY);
             cluster.settleAll();
         }
     }
@@ -99,7 +100,7 @@ final class DeletedAccountsTest extends RoomFixture {
     private void deleteUntracked() throws Exception {
         await(tables.commit(Change.of()
                 .delete("users", KIM)
-                .delete(DeletedNames.MIGRATIONS, DeletedNames.TRACKED)
+                .delete(DeletedAccountTombstones.MIGRATIONS, DeletedAccountTombstones.TRACKED)
                 .build()));
     }
 
@@ -171,7 +172,7 @@ final class DeletedAccountsTest extends RoomFixture {
         awaitCleanup();
 
         assertLacks(KIM, list("member"));
-        assertEquals(List.of(), tables.rows(DeletedNames.TABLE));
+        assertEquals(List.of(), tables.rows(DeletedAccountTombstones.TABLE));
     }
 
     @Test
@@ -270,8 +271,8 @@ final class DeletedAccountsTest extends RoomFixture {
 
         backup.apply(tables, true);
 
-        assertNull(tables.get(DeletedNames.TABLE, KIM));
-        assertNotNull(tables.get(DeletedNames.TABLE, "later@trestle.test"));
+        assertNull(tables.get(DeletedAccountTombstones.TABLE, KIM));
+        assertNotNull(tables.get(DeletedAccountTombstones.TABLE, "later@trestle.test"));
         awaitCleanup();
         assertHas(KIM, list("admin"));
     }

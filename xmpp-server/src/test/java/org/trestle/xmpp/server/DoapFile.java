@@ -4,7 +4,7 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
-import org.trestle.xmpp.feature.FeatureInfo;
+import org.trestle.xmpp.feature.ImplementedSpecification;
 
 /** Generates the project's description in the DOAP format (XEP-0453), from which software lists read its supported specifications. */
 final class DoapFile {
@@ -40,15 +40,15 @@ final class DoapFile {
 
     private DoapFile() {}
 
-    static String of(List<FeatureInfo> features) {
+    static String of(List<ImplementedSpecification> features) {
         return features.stream()
                 .distinct()
-                .sorted(Comparator.comparing(FeatureInfo::number))
+                .sorted(Comparator.comparing(ImplementedSpecification::number))
                 .map(DoapFile::entry)
                 .collect(Collectors.joining("", HEAD, "  </Project>\n</rdf:RDF>\n"));
     }
 
-    private static String entry(FeatureInfo feature) {
+    private static String entry(ImplementedSpecification feature) {
         String number = feature.number().substring("XEP-".length());
         return feature.number().startsWith("RFC")
                 ? RFC.formatted(number)

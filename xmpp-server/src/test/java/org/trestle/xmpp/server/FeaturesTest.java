@@ -11,7 +11,7 @@ import java.util.stream.Stream;
 import javax.xml.parsers.DocumentBuilderFactory;
 import org.junit.jupiter.api.Test;
 import org.trestle.xmpp.feature.Feature;
-import org.trestle.xmpp.feature.FeatureInfo;
+import org.trestle.xmpp.feature.ImplementedSpecification;
 
 /** Checks that the manual's list of supported specifications matches the code. */
 final class FeaturesTest {
@@ -20,7 +20,7 @@ final class FeaturesTest {
 
     @Test
     void theDocumentIsUpToDate() throws IOException {
-        String table = FeatureTable.of(implemented());
+        String table = SupportedXepTableGenerator.of(implemented());
         if (System.getProperty("trestle.golden", "").equals("write")) {
             Files.writeString(DOCUMENT, table);
         }
@@ -50,12 +50,12 @@ final class FeaturesTest {
 
     @Test
     void eachSpecificationHasItsUsualName() {
-        for (FeatureInfo info : implemented()) {
+        for (ImplementedSpecification info : implemented()) {
             assertTrue(info.number().matches("(XEP-\\d{4}|RFC \\d{4})"), info::toString);
         }
     }
 
-    private static List<FeatureInfo> implemented() {
+    private static List<ImplementedSpecification> implemented() {
         return Stream.concat(
                         Features.ofStreams().stream(),
                         Features.all().stream().map(Feature::implemented).flatMap(List::stream))

@@ -24,10 +24,10 @@ import java.util.concurrent.TimeUnit;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.time.SystemTimers;
 import org.trestle.net.Dialer;
+import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.ServerIdentity;
-import org.trestle.net.ServerKeys;
 import org.trestle.net.ServerTls;
-import org.trestle.net.Transports;
+import org.trestle.net.SniKeyManager;
 import org.trestle.net.admission.HandshakeGate;
 import org.trestle.net.buffer.BufferBudgets;
 import org.trestle.net.peer.ProxyProtocol;
@@ -65,7 +65,7 @@ final class FederatedNetwork implements FederationNetwork, AutoCloseable {
 
     volatile boolean directTls;
 
-    private final EventLoopGroup loops = Transports.group(2, "federation-test");
+    private final EventLoopGroup loops = NettyTransportSelector.group(2, "federation-test");
     private final Map<String, Site> sites = new ConcurrentHashMap<>();
 
     FederatedNetwork() throws Exception {}
@@ -173,7 +173,7 @@ final class FederatedNetwork implements FederationNetwork, AutoCloseable {
 
         private XmppServer open(TestCluster.Node node, ServerIdentity identity) throws Exception {
             List<InetSocketAddress> anyPort = List.of(new InetSocketAddress(LOOPBACK, 0));
-            FederationTls tls = new FederationTls(new ServerKeys(identity), ServerTls.Provider.AUTO);
+            FederationTls tls = new FederationTls(new SniKeyManager(identity), ServerTls.Provider.AUTO);
             XmppSettings xmpp = new XmppSettings(
                             anyPort,
                             anyPort,

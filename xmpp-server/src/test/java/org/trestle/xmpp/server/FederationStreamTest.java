@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.trestle.net.ServerIdentity;
 import org.trestle.xmpp.federation.policy.FederationLimit;
-import org.trestle.xmpp.federation.stream.ServerXml;
+import org.trestle.xmpp.federation.stream.ServerStreamElements;
 import org.trestle.xmpp.server.FederatedNetwork.Site;
 
 /** Tests what the server-to-server port does with a peer that writes raw XML. */
@@ -43,7 +43,7 @@ final class FederationStreamTest {
     }
 
     private static String header(String from, String to) {
-        return ServerXml.header(from, to, null);
+        return ServerStreamElements.header(from, to, null);
     }
 
     /** Connects with direct TLS, and presents a valid certificate for the domain. */

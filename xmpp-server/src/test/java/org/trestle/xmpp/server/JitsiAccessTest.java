@@ -40,7 +40,7 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
-import org.trestle.xmpp.stream.WebQuery;
+import org.trestle.xmpp.stream.ConferenceUrlParameters;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
 import org.trestle.xmpp.xml.Element;
 
@@ -81,7 +81,8 @@ final class JitsiAccessTest {
     }
 
     private Peer moderator(String domain, String room) throws Exception {
-        WebQuery query = new WebQuery(room, "", Tokens.of(Tokens.claims(room, 300), "s"), "");
+        ConferenceUrlParameters query =
+                new ConferenceUrlParameters(room, "", Tokens.of(Tokens.claims(room, 300), "s"), "");
         return Peer.bind(cluster.node(1), cluster.loop(), BareJid.of(UUID.randomUUID() + "@" + domain), null, query);
     }
 

@@ -22,7 +22,7 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
-import org.trestle.xmpp.stream.WebQuery;
+import org.trestle.xmpp.stream.ConferenceUrlParameters;
 import org.trestle.xmpp.xml.Element;
 
 /** Tests the permissions to record and dial out. Alice is a moderator; bob is not. */
@@ -122,7 +122,7 @@ final class JitsiPermissionsTest {
                 meet.cluster.loop(),
                 BareJid.of(UUID.randomUUID() + "@" + Conference.DOMAIN),
                 null,
-                new WebQuery("standup", "", Tokens.of(claims, "known to the desk"), ""));
+                new ConferenceUrlParameters("standup", "", Tokens.of(claims, "known to the desk"), ""));
         until(enter(carol, ROOM, nick(carol)), ROOM + "/" + nick(carol));
         passes(carol, recorder("start", "file"));
         passes(carol, recorder("stop", null));

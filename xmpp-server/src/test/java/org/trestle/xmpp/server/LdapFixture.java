@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.trestle.auth.accounts.Accounts;
-import org.trestle.auth.accounts.DeletedNames;
+import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.auth.accounts.PasswordStore;
+import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.auth.accounts.ServedDomains;
-import org.trestle.auth.accounts.TableAccounts;
 import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.cert.ClientCertificates;
 import org.trestle.auth.keys.ClusterKey;
@@ -57,10 +57,10 @@ abstract class LdapFixture extends RealServers {
     @Override
     SaslMechanisms mechanisms() {
         TestCluster.Node node = cluster.node(0);
-        DeletedNames names =
-                new DeletedNameCleanup(node, node.store, cluster.timers, Runnable::run, node.registry).names();
-        TableAccounts accounts =
-                new TableAccounts(node.tables, derivation, cluster.timers::now, ServedDomains.ANY, names);
+        DeletedAccountTombstones names =
+                new TombstoneCleanupTask(node, node.store, cluster.timers, Runnable::run, node.registry).names();
+        ReplicatedAccountStore accounts =
+                new ReplicatedAccountStore(node.tables, derivation, cluster.timers::now, ServedDomains.ANY, names);
         service = new LdapService(
                 node,
                 accounts,

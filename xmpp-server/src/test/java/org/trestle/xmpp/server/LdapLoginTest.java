@@ -17,10 +17,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.trestle.auth.attempts.LoginRefusal;
 import org.trestle.auth.ldap.LdapClient;
+import org.trestle.auth.ldap.LdapLoginStep;
 import org.trestle.auth.ldap.LdapSession;
-import org.trestle.auth.ldap.LdapStep;
 import org.trestle.cluster.api.Change;
-import org.trestle.node.console.ServerFunction;
+import org.trestle.node.console.DiagnosedFunction;
 import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.ldap.TestLdapServer;
 
@@ -99,7 +99,7 @@ final class LdapLoginTest extends LdapFixture {
     void anEmptyPasswordIsNeverSentToTheDirectory() throws Exception {
         ldap.addUser("alice");
         LdapSession.Login login = new LdapClient(ldap.settings("trestle.test"), Instant::now)
-                .call(LdapStep.Trace.NONE, session -> session.logIn("alice", "", LdapStep.Trace.NONE));
+                .call(LdapLoginStep.Trace.NONE, session -> session.logIn("alice", "", LdapLoginStep.Trace.NONE));
         assertEquals(LoginRefusal.WRONG_PASSWORD, login.refusal());
     }
 
@@ -164,7 +164,7 @@ final class LdapLoginTest extends LdapFixture {
                 List.of(Alarm.LDAP_UNAVAILABLE),
                 service().now().stream().map(Alarm::type).toList());
         assertEquals(
-                Set.of(ServerFunction.LOGINS), capability().findings().get(0).stops());
+                Set.of(DiagnosedFunction.LOGINS), capability().findings().get(0).stops());
         assertConnected(alice);
         assertEquals("success", logInWithToken("alice", token));
         ldap.unavailable = false;

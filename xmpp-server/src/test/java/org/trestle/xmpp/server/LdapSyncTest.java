@@ -10,7 +10,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
-import org.trestle.auth.accounts.AccountTransfer;
+import org.trestle.auth.accounts.AccountImportExport;
 import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.ldap.TestLdapServer;
 
@@ -185,7 +185,7 @@ final class LdapSyncTest extends LdapFixture {
     void readsAllPagesAndAdoptsImportedAccountsWithoutPasswords() throws Exception {
         accounts()
                 .transfer(() -> 5)
-                .create(List.of(new AccountTransfer.Entry("user7@trestle.test", null, List.of())))
+                .create(List.of(new AccountImportExport.Entry("user7@trestle.test", null, List.of())))
                 .toCompletableFuture()
                 .get(90, TimeUnit.SECONDS);
         for (int i = 0; i < 520; i++) {

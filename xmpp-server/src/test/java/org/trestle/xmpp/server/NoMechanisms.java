@@ -2,7 +2,7 @@ package org.trestle.xmpp.server;
 
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.sasl.SaslChannel;
+import org.trestle.auth.sasl.SaslConnectionProperties;
 import org.trestle.auth.sasl.SaslExchange;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.sasl.SaslOffer;
@@ -10,7 +10,7 @@ import org.trestle.auth.sasl.SaslOffer;
 /** Offers no SASL mechanisms. The tests bind their streams directly. */
 final class NoMechanisms implements SaslMechanisms {
     @Override
-    public SaslOffer offer(String domain, SaslChannel channel) {
+    public SaslOffer offer(String domain, SaslConnectionProperties channel) {
         return new SaslOffer(domain, channel, List.of());
     }
 

@@ -26,11 +26,11 @@ import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
-import org.trestle.xmpp.stream.BufferListener;
+import org.trestle.xmpp.stream.BufferUsageListener;
+import org.trestle.xmpp.stream.ConferenceUrlParameters;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamListener;
 import org.trestle.xmpp.stream.StreamManagement;
-import org.trestle.xmpp.stream.WebQuery;
 import org.trestle.xmpp.stream.WriteListener;
 import org.trestle.xmpp.stream.XmppStream;
 import org.trestle.xmpp.stream.c2s.BindResult;
@@ -50,7 +50,7 @@ final class Peer extends PeerInbox {
     private final int number = NUMBERS.incrementAndGet();
     private final CompletableFuture<@Nullable StreamError> ended = new CompletableFuture<>();
     private final BlockingQueue<Boolean> readings = new LinkedBlockingQueue<>();
-    private volatile WebQuery query = WebQuery.NONE;
+    private volatile ConferenceUrlParameters query = ConferenceUrlParameters.NONE;
     final BlockingQueue<Boolean> requests = new LinkedBlockingQueue<>();
     private volatile @Nullable StreamListener listener;
     private final AtomicBoolean hasSent = new AtomicBoolean();
@@ -67,7 +67,7 @@ final class Peer extends PeerInbox {
 
     private volatile boolean endedItself;
     private @Nullable WriteListener watch;
-    private @Nullable BufferListener buffers;
+    private @Nullable BufferUsageListener buffers;
 
     /** The bytes that the peer has not read; negative while it reads. */
     private long unread = -1;
@@ -83,11 +83,16 @@ final class Peer extends PeerInbox {
 
     static Peer bind(TestCluster.Node node, EventLoop loop, BareJid account, @Nullable String resource)
             throws Exception {
-        return bind(node, loop, account, resource, WebQuery.NONE);
+        return bind(node, loop, account, resource, ConferenceUrlParameters.NONE);
     }
 
     /** Binds a resource for a client with these URL parameters. */
-    static Peer bind(TestCluster.Node node, EventLoop loop, BareJid account, @Nullable String resource, WebQuery query)
+    static Peer bind(
+            TestCluster.Node node,
+            EventLoop loop,
+            BareJid account,
+            @Nullable String resource,
+            ConferenceUrlParameters query)
             throws Exception {
         Peer peer = new Peer(loop, account);
         peer.query = query;
@@ -399,7 +404,7 @@ final class Peer extends PeerInbox {
         }
 
         @Override
-        public WebQuery query() {
+        public ConferenceUrlParameters query() {
             return query;
         }
 
@@ -444,7 +449,7 @@ final class Peer extends PeerInbox {
         }
 
         @Override
-        public void watchBuffers(BufferListener other) {
+        public void watchBuffers(BufferUsageListener other) {
             buffers = other;
         }
 

@@ -134,8 +134,8 @@ final class PubSubServiceTest extends PubSubFixture {
         bob.set("<vCard xmlns='vcard-temp'><FN>Bob</FN></vCard>");
 
         await(node.accounts.del(BOB.toString()));
-        try (DeletedNameCleanup cleanup =
-                new DeletedNameCleanup(node, node.store, cluster.timers, Runnable::run, node.registry)) {
+        try (TombstoneCleanupTask cleanup =
+                new TombstoneCleanupTask(node, node.store, cluster.timers, Runnable::run, node.registry)) {
             await(cleanup.names().prepare(List.of(BOB.toString())));
         }
 

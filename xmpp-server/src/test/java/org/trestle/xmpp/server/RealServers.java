@@ -12,14 +12,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.trestle.auth.accounts.AnonymousNames;
-import org.trestle.auth.sasl.SaslChannel;
+import org.trestle.auth.accounts.AnonymousUsernames;
+import org.trestle.auth.sasl.SaslConnectionProperties;
 import org.trestle.auth.sasl.SaslExchange;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.sasl.SaslOffer;
 import org.trestle.auth.sasl.SaslStep;
 import org.trestle.cluster.time.SystemTimers;
-import org.trestle.net.Transports;
+import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.admission.HandshakeGate;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stream.StreamLimits;
@@ -35,7 +35,7 @@ abstract class RealServers {
     /** Accepts any credentials. */
     static final class AcceptAllMechanisms implements SaslMechanisms {
         @Override
-        public SaslOffer offer(String domain, SaslChannel channel) {
+        public SaslOffer offer(String domain, SaslConnectionProperties channel) {
             return new SaslOffer(domain, channel, List.of("PLAIN", "ANONYMOUS"));
         }
 
@@ -45,7 +45,7 @@ abstract class RealServers {
                     new byte[0],
                     mechanism.equals("PLAIN")
                             ? new String(response, StandardCharsets.UTF_8).split("\0")[1]
-                            : AnonymousNames.next()));
+                            : AnonymousUsernames.next()));
         }
     }
 
@@ -65,7 +65,7 @@ abstract class RealServers {
 
     @BeforeEach
     void start() throws Exception {
-        loops = Transports.group(2, "xmpp-test");
+        loops = NettyTransportSelector.group(2, "xmpp-test");
         cluster = new TestCluster(size());
         cluster.serverLoops.add(loops);
         for (TestCluster.Node node : cluster.nodes) {

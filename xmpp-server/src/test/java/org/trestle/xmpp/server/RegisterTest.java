@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.trestle.auth.accounts.TableAccounts;
+import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.auth.scram.ScramKeys;
 import org.trestle.cluster.api.Change;
@@ -56,7 +56,7 @@ final class RegisterTest {
     }
 
     private boolean fits(int node, String password) {
-        ScramKeys keys = ((TableAccounts) cluster.node(node).accounts).keys(ALICE);
+        ScramKeys keys = ((ReplicatedAccountStore) cluster.node(node).accounts).keys(ALICE);
         assertNotNull(keys);
         return KeyDerivation.matchesNow(keys.sha1(), password);
     }

@@ -15,8 +15,8 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.Budget;
 import org.trestle.cluster.budget.Resource;
+import org.trestle.xmpp.feature.muc.maintenance.OperatorRoomAdministration;
 import org.trestle.xmpp.feature.muc.maintenance.RoomBackup;
-import org.trestle.xmpp.feature.muc.maintenance.RoomDirectory;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
@@ -33,14 +33,14 @@ abstract class RoomBudgetFixture {
     TestCluster cluster;
     Conference meet;
     Tables tables;
-    RoomDirectory directory;
+    OperatorRoomAdministration directory;
 
     @BeforeEach
     void start() throws Exception {
         cluster = new TestCluster(2).withReplication();
         meet = new Conference(cluster);
         tables = cluster.node(0).tables;
-        directory = new RoomDirectory(tables);
+        directory = new OperatorRoomAdministration(tables);
         stateBudget(10 << 20);
     }
 

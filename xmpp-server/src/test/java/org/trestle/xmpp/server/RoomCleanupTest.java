@@ -18,7 +18,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.budget.Resource;
 import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.xmpp.feature.muc.maintenance.AffiliationCleaner;
-import org.trestle.xmpp.feature.muc.maintenance.RoomDirectory.Summary;
+import org.trestle.xmpp.feature.muc.maintenance.OperatorRoomAdministration.Summary;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
 import org.trestle.xmpp.feature.muc.store.RoomRows;
 import org.trestle.xmpp.jid.BareJid;

@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.trestle.xmpp.feature.muc.store.RoomServices;
+import org.trestle.xmpp.feature.muc.store.MucServiceDomains;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
@@ -258,7 +258,7 @@ final class RoomClientBehaviorTest {
     @Test
     void occupantsAreNotifiedWhenTheServiceIsDisabled() throws Exception {
         joinAll(alice, bob, carol);
-        RoomServices.set(cluster.node(0).tables, "conference.trestle.test", false)
+        MucServiceDomains.set(cluster.node(0).tables, "conference.trestle.test", false)
                 .toCompletableFuture()
                 .get(TestCluster.TIMEOUT_SECONDS, TimeUnit.SECONDS);
         cluster.timers.advance(java.time.Duration.ofSeconds(1));

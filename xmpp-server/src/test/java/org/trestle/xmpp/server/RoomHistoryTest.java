@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 
@@ -80,14 +80,14 @@ final class RoomHistoryTest extends RoomFixture {
 
     @Test
     void decodesARowWithoutHistoryFields() throws Exception {
-        byte[] row = new ByteFormat(1).write(out -> {
+        byte[] row = new VersionedEncoding(1).write(out -> {
             out.writeInt(1);
             out.writeByte(0);
             for (String each : List.of("eve", "session", "occupant", "id", "en")) {
                 out.writeUTF(each);
             }
             out.writeLong(0);
-            ByteFormat.bytes(out, Peer.body("old").bytes());
+            VersionedEncoding.bytes(out, Peer.body("old").bytes());
         });
         commit(Change.of().put(EVENTS, ROOM + "/old", row).delete(EVENTS, ROOM + "/-"));
         assertEquals(List.of("old"), bodies(enters(dave, "dave")));

@@ -19,9 +19,9 @@ import javax.crypto.spec.PBEKeySpec;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.trestle.auth.accounts.AccountTransfer;
+import org.trestle.auth.accounts.AccountImportExport;
 import org.trestle.auth.accounts.Accounts;
-import org.trestle.auth.accounts.TableAccounts;
+import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.cert.ClientCertificates;
 import org.trestle.auth.keys.ClusterKey;
@@ -50,7 +50,7 @@ final class Sasl2Test extends WebServers {
     @Override
     SaslMechanisms mechanisms() {
         TestCluster.Node node = cluster.node(servers.size());
-        TableAccounts accounts = (TableAccounts) node.accounts;
+        ReplicatedAccountStore accounts = (ReplicatedAccountStore) node.accounts;
         return new AccountMechanisms(
                 new AccountMechanisms.Keys(
                         accounts, derivation, new ClusterKey(node.tables, new SecureRandom()), accounts.tokens()),
@@ -212,11 +212,11 @@ final class Sasl2Test extends WebServers {
     void monalAddsTheKeysThatAnImportedAccountLacks() throws Exception {
         cluster.withReplication();
         Accounts accounts = cluster.node(0).accounts;
-        AccountTransfer transfer = accounts.transfer(() -> Cluster.RESOURCE_LIMITS);
+        AccountImportExport transfer = accounts.transfer(() -> Cluster.RESOURCE_LIMITS);
         List<ScramKey> sha1 = transfer.keys("alice@trestle.test").subList(0, 1);
         accounts.del("alice@trestle.test")
-                .thenCompose(
-                        done -> transfer.create(List.of(new AccountTransfer.Entry("alice@trestle.test", null, sha1))))
+                .thenCompose(done ->
+                        transfer.create(List.of(new AccountImportExport.Entry("alice@trestle.test", null, sha1))))
                 .toCompletableFuture()
                 .get(90, TimeUnit.SECONDS);
         String upgrade = "<upgrade xmlns='urn:xmpp:sasl:upgrade:0'>UPGR-SCRAM-SHA-256</upgrade>";

@@ -9,10 +9,10 @@ import java.net.InetAddress;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
-import org.trestle.auth.accounts.AnonymousNames;
+import org.trestle.auth.accounts.AnonymousUsernames;
 import org.trestle.cluster.budget.Budget;
 import org.trestle.xmpp.jid.BareJid;
-import org.trestle.xmpp.policy.ReservedAddresses;
+import org.trestle.xmpp.policy.InfrastructureIpAddresses;
 import org.trestle.xmpp.policy.SessionCapacity;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -32,7 +32,7 @@ final class SessionCapacityTest {
     /** Binds sessions until one is refused with a retryable error, and returns how many were bound. */
     private static int bindUntilRefused(TestCluster cluster, boolean anonymous) throws Exception {
         for (int bound = 0; bound < 100; bound++) {
-            BindResult result = peer(cluster, anonymous ? AnonymousNames.next() : "user" + bound)
+            BindResult result = peer(cluster, anonymous ? AnonymousUsernames.next() : "user" + bound)
                     .bind(cluster.node(0), null);
             if (result instanceof BindResult.Refused refused) {
                 assertEquals(
@@ -62,7 +62,7 @@ final class SessionCapacityTest {
     @Test
     void anAddressHasALimitedNumberOfAnonymousSessions() throws Exception {
         try (TestCluster cluster = cluster(1, 100, 3, 256)) {
-            Peer first = cluster.node(0).client(AnonymousNames.next(), null);
+            Peer first = cluster.node(0).client(AnonymousUsernames.next(), null);
             assertEquals(2, bindUntilRefused(cluster, true));
             assertInstanceOf(BindResult.Bound.class, peer(cluster, "alice").bind(cluster.node(0), null));
 
@@ -100,8 +100,8 @@ final class SessionCapacityTest {
     @Test
     void everyNodeLearnsTheAddressOfTheFocus() throws Exception {
         try (Conference conference = new Conference(2);
-                ReservedAddresses reserved =
-                        new ReservedAddresses(conference.cluster.node(1).tables())) {
+                InfrastructureIpAddresses reserved =
+                        new InfrastructureIpAddresses(conference.cluster.node(1).tables())) {
             assertTrue(reserved.test(InetAddress.getByName("127.0.0.1")));
             assertFalse(reserved.test(InetAddress.getByName("192.0.2.77")));
         }

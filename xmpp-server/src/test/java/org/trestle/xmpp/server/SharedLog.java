@@ -16,8 +16,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.trestle.cluster.api.ClusterUnavailableException;
+import org.trestle.cluster.api.CommittedRecordSink;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.cluster.api.RecordSink;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.log.LogStatus;
 import org.trestle.cluster.log.ReplicatedLog;
@@ -43,7 +43,7 @@ final class SharedLog {
     private boolean applying;
     private final List<Waiting> waiting = new ArrayList<>();
 
-    ClusterState join(NodeId node, RecordSink records) {
+    ClusterState join(NodeId node, CommittedRecordSink records) {
         synchronized (lock) {
             ClusterState state = new ClusterState();
             state.recordSink(records);

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
-import org.trestle.auth.accounts.AnonymousNames;
+import org.trestle.auth.accounts.AnonymousUsernames;
 import org.trestle.cluster.budget.Budget;
 import org.trestle.cluster.budget.Resource;
 import org.trestle.xmpp.jid.BareJid;
@@ -107,7 +107,7 @@ abstract class SmallMemoryCluster {
     }
 
     Peer anonymous(int node) throws Exception {
-        return account(node, AnonymousNames.next());
+        return account(node, AnonymousUsernames.next());
     }
 
     /** Enables resumption, breaks the connection and returns the resumption ID. */

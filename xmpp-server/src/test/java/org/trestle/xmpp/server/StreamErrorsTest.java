@@ -19,14 +19,14 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
-import org.trestle.auth.sasl.SaslChannel;
+import org.trestle.auth.sasl.SaslConnectionProperties;
 import org.trestle.auth.sasl.SaslExchange;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.sasl.SaslOffer;
 import org.trestle.auth.sasl.SaslStep;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.time.SystemTimers;
-import org.trestle.net.Transports;
+import org.trestle.net.NettyTransportSelector;
 import org.trestle.xmpp.component.Components;
 import org.trestle.xmpp.policy.SessionLimits;
 import org.trestle.xmpp.stream.StreamError.Condition;
@@ -73,7 +73,7 @@ final class StreamErrorsTest {
     /** Accepts any credentials, but fails with an internal error for one user name. */
     private static final class AcceptAllMechanisms implements SaslMechanisms {
         @Override
-        public SaslOffer offer(String domain, SaslChannel channel) {
+        public SaslOffer offer(String domain, SaslConnectionProperties channel) {
             return new SaslOffer(domain, channel, List.of("PLAIN"));
         }
 
@@ -92,7 +92,7 @@ final class StreamErrorsTest {
 
     @BeforeEach
     void start() throws Exception {
-        loops = Transports.group(2, "errors-test");
+        loops = NettyTransportSelector.group(2, "errors-test");
         cluster = new TestCluster(4);
         StreamLimits usual = StreamLimits.DEFAULT;
         StreamLimits hasty = new StreamLimits(

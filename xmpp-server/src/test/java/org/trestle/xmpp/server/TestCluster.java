@@ -29,10 +29,10 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
-import org.trestle.auth.accounts.TableAccounts;
+import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.auth.callbridge.CallBridges;
+import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
 import org.trestle.auth.callbridge.Secret;
-import org.trestle.auth.callbridge.TableCallBridges;
 import org.trestle.auth.keys.ClusterKey;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.cluster.api.Change;
@@ -51,13 +51,13 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.state.ApplyBarrier;
 import org.trestle.cluster.state.ClusterState;
+import org.trestle.cluster.state.MemberCommandSubmitter;
 import org.trestle.cluster.state.MemberRecord;
-import org.trestle.cluster.state.NodeCommands;
 import org.trestle.cluster.state.StandbySelector;
 import org.trestle.cluster.state.StateDirectory;
-import org.trestle.cluster.state.StateTables;
+import org.trestle.cluster.state.StateMachineTables;
+import org.trestle.store.replica.CommittedRecordDispatcher;
 import org.trestle.store.replica.ReplicatedStore;
-import org.trestle.store.replica.StoreFeed;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.DomainJid;
@@ -193,7 +193,7 @@ final class TestCluster implements AutoCloseable {
                 .filter(candidate -> !candidate.dead && !candidate.cutOff)
                 .findFirst()
                 .orElseThrow();
-        new NodeCommands(() -> other.end)
+        new MemberCommandSubmitter(() -> other.end)
                 .lost(node.id, node.epoch)
                 .toCompletableFuture()
                 .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
@@ -223,14 +223,14 @@ final class TestCluster implements AutoCloseable {
     /** One server. */
     final class Node extends TestNodeBus implements Cluster {
         final ReplicatedLog end;
-        final StateTables tables;
+        final StateMachineTables tables;
         final StateDirectory directory;
         final StandbySelector standbys;
         private final ClusterState state;
         final Map<String, Function<byte[], CompletionStage<byte[]>>> answers = new ConcurrentHashMap<>();
         final CallBridges callBridges;
         final Accounts accounts;
-        final StoreFeed records = new StoreFeed(null);
+        final CommittedRecordDispatcher records = new CommittedRecordDispatcher(null);
         final ReplicatedStore store;
         final ServerCore core;
         final SimpleMeterRegistry registry = new SimpleMeterRegistry();
@@ -254,7 +254,7 @@ final class TestCluster implements AutoCloseable {
             end = log.end(id);
             state = log.join(id, records);
             ApplyBarrier others = log::everywhere;
-            tables = new StateTables(state, () -> end, others).declaredOnly();
+            tables = new StateMachineTables(state, () -> end, others).declaredOnly();
             directory = new StateDirectory(state, () -> end, () -> id, others);
             standbys = new StandbySelector(state, tables, () -> id);
             NodeAddress address = new NodeAddress("127.0.0." + (index + 1), 5290);
@@ -262,8 +262,8 @@ final class TestCluster implements AutoCloseable {
             epoch = up();
             ClusterKey key = new ClusterKey(tables, new SecureRandom());
             key.ensure().toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
-            callBridges = new TableCallBridges(tables, new SecureRandom());
-            accounts = new TableAccounts(tables, derivation, timers::now);
+            callBridges = new ReplicatedCallBridgeStore(tables, new SecureRandom());
+            accounts = new ReplicatedAccountStore(tables, derivation, timers::now);
             // Its periodic work is not started, because tests that advance the clock count log entries.
             store = new ReplicatedStore(records, this, timers, registry);
             core = new ServerCore(new ServerCore.Dependencies(
@@ -319,13 +319,16 @@ final class TestCluster implements AutoCloseable {
 
         /** The same as {@link #startNewEpoch} at feature level 5, where a fenced node keeps its sessions. */
         void recover() throws Exception {
-            new NodeCommands(() -> end).recovered(member).toCompletableFuture().get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+            new MemberCommandSubmitter(() -> end)
+                    .recovered(member)
+                    .toCompletableFuture()
+                    .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
             serve(true);
             settle();
         }
 
         private long up() throws Exception {
-            return new NodeCommands(() -> end)
+            return new MemberCommandSubmitter(() -> end)
                     .up(member)
                     .toCompletableFuture()
                     .get(TIMEOUT_SECONDS, TimeUnit.SECONDS)

@@ -16,14 +16,14 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.trestle.net.Admission;
+import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.ServerTls;
-import org.trestle.net.Transports;
 import org.trestle.net.admission.HandshakeGate;
 import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.turn.policy.IpNetwork;
-import org.trestle.xmpp.stream.c2s.ClientListener;
+import org.trestle.xmpp.stream.c2s.ClientPortListener;
 import org.trestle.xmpp.stream.c2s.ClientSettings;
-import org.trestle.xmpp.stream.component.ComponentListener;
+import org.trestle.xmpp.stream.component.ComponentPortListener;
 import org.trestle.xmpp.stream.component.ComponentSettings;
 import org.trestle.xmpp.stream.transport.tcp.StreamServer;
 import org.trestle.xmpp.stream.transport.tcp.XmppTls;
@@ -36,7 +36,7 @@ final class BalancedPortTest {
     private static final String COMPONENT_OPEN = "<stream:stream xmlns='jabber:component:accept'"
             + " xmlns:stream='http://etherx.jabber.org/streams' to='bridge.example.com'>";
 
-    private final EventLoopGroup loops = Transports.group(1, "balanced-port-test");
+    private final EventLoopGroup loops = NettyTransportSelector.group(1, "balanced-port-test");
     private final ProxyProtocol loopback =
             new ProxyProtocol("the option", InetAddress::isLoopbackAddress, address -> false);
     private final SslContext tls = XmppTls.forClients(CERTIFICATE.keys(), List.of(), ServerTls.Provider.JDK);
@@ -60,7 +60,7 @@ final class BalancedPortTest {
     private StreamServer clientPort(ProxyProtocol proxies) {
         ClientSettings settings =
                 new ClientSettings(false, 3, StreamLimits.DEFAULT, HandshakeGate.unlimited(), proxies);
-        return ClientListener.open(loops, ANY_PORT, settings, () -> tls, host)
+        return ClientPortListener.open(loops, ANY_PORT, settings, () -> tls, host)
                 .toCompletableFuture()
                 .join();
     }
@@ -120,7 +120,7 @@ final class BalancedPortTest {
     void componentMayOmitTlsOnlyFromListedNetworks() throws Exception {
         ComponentSettings settings =
                 new ComponentSettings(List.of(IpNetwork.of("10.1.0.0/16")), StreamLimits.DEFAULT, loopback);
-        StreamServer port = ComponentListener.open(loops, ANY_PORT, settings, () -> tls, host)
+        StreamServer port = ComponentPortListener.open(loops, ANY_PORT, settings, () -> tls, host)
                 .toCompletableFuture()
                 .join();
         connect(port).send(header("127.0.0.1") + COMPONENT_OPEN).until("must use TLS");

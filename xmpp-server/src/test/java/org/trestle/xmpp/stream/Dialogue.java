@@ -26,10 +26,10 @@ import org.trestle.auth.sasl.SaslStep;
 import org.trestle.turn.policy.IpNetwork;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.stanza.StanzaError;
-import org.trestle.xmpp.stream.c2s.ClientListener;
+import org.trestle.xmpp.stream.c2s.ClientPortListener;
 import org.trestle.xmpp.stream.c2s.ClientSettings;
-import org.trestle.xmpp.stream.c2s.WebStreams;
-import org.trestle.xmpp.stream.component.ComponentListener;
+import org.trestle.xmpp.stream.c2s.WebSocketBoshAcceptor;
+import org.trestle.xmpp.stream.component.ComponentPortListener;
 import org.trestle.xmpp.stream.component.ComponentSettings;
 import org.trestle.xmpp.stream.transport.WebClient;
 import org.trestle.xmpp.stream.transport.tcp.StreamServer;
@@ -135,14 +135,14 @@ final class Dialogue {
         pipe.register();
         channel.freezeTime();
         if (web != null) {
-            WebStreams streams =
-                    new WebStreams(channel.eventLoop().parent(), new ClientSettings(required, 3, limits), host);
+            WebSocketBoshAcceptor streams = new WebSocketBoshAcceptor(
+                    channel.eventLoop().parent(), new ClientSettings(required, 3, limits), host);
             channel.pipeline().addLast(streams.webSocket(channel, web, () -> host.events.add("known")));
             return;
         }
         StreamServer.Connections connections = component
-                ? ComponentListener.connections(new ComponentSettings(networks, limits), host)
-                : ClientListener.connections(new ClientSettings(required, 3, limits), host);
+                ? ComponentPortListener.connections(new ComponentSettings(networks, limits), host)
+                : ClientPortListener.connections(new ClientSettings(required, 3, limits), host);
         channel.pipeline().addLast(new StreamServer.Initializer(limits, tls, connections));
         if (login) {
             send(OPEN);

@@ -16,15 +16,15 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stream.c2s.BindResult;
+import org.trestle.xmpp.stream.c2s.ClientStreamBackend;
 import org.trestle.xmpp.stream.c2s.ResumeResult;
-import org.trestle.xmpp.stream.c2s.StreamHost;
 import org.trestle.xmpp.stream.component.ComponentHandshakeResult;
-import org.trestle.xmpp.stream.component.ComponentHost;
+import org.trestle.xmpp.stream.component.ComponentStreamBackend;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
 /** Serves example.com, and echoes each stanza to its sender, stamped with the sender's JID. */
-public final class FakeHost implements StreamHost, ComponentHost {
+public final class FakeHost implements ClientStreamBackend, ComponentStreamBackend {
     public final FakeMechanisms mechanisms = new FakeMechanisms();
     /** The recorded events, in order. */
     final List<String> events = new ArrayList<>();

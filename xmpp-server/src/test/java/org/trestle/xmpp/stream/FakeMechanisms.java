@@ -7,7 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.attempts.LoginRefusal;
-import org.trestle.auth.sasl.SaslChannel;
+import org.trestle.auth.sasl.SaslConnectionProperties;
 import org.trestle.auth.sasl.SaslExchange;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.sasl.SaslOffer;
@@ -16,13 +16,13 @@ import org.trestle.auth.sasl.SaslStep;
 /** SASL mechanisms with predictable responses. The password is always {@code secret}. */
 public final class FakeMechanisms implements SaslMechanisms {
     /** The channel of the latest exchange. */
-    public @Nullable SaslChannel channel;
+    public @Nullable SaslConnectionProperties channel;
 
     /** The stage that the mechanism SLOW waits for. */
     final CompletableFuture<SaslStep> slow = new CompletableFuture<>();
 
     @Override
-    public SaslOffer offer(String domain, SaslChannel channel) {
+    public SaslOffer offer(String domain, SaslConnectionProperties channel) {
         this.channel = channel;
         List<String> offered = new ArrayList<>(List.of("TWO-STEP"));
         if (channel.secured() || channel.plainAllowed()) {

@@ -8,9 +8,9 @@ import java.net.SocketAddress;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import org.trestle.xmpp.stream.c2s.ClientListener;
+import org.trestle.xmpp.stream.c2s.ClientPortListener;
 import org.trestle.xmpp.stream.c2s.ClientSettings;
-import org.trestle.xmpp.stream.component.ComponentListener;
+import org.trestle.xmpp.stream.component.ComponentPortListener;
 import org.trestle.xmpp.stream.component.ComponentSettings;
 import org.trestle.xmpp.stream.transport.tcp.StreamServer;
 import org.trestle.xmpp.stream.transport.tcp.TcpTransport;
@@ -49,8 +49,8 @@ final class HostilePeer {
     HostilePeer(Kind kind) {
         StreamLimits limits = StreamLimits.DEFAULT;
         StreamServer.Connections connections = kind == Kind.COMPONENT
-                ? ComponentListener.connections(new ComponentSettings(List.of(), limits), host)
-                : ClientListener.connections(new ClientSettings(false, 3, limits), host);
+                ? ComponentPortListener.connections(new ComponentSettings(List.of(), limits), host)
+                : ClientPortListener.connections(new ClientSettings(false, 3, limits), host);
         channel.config().setAllocator(allocator);
         channel.register();
         channel.freezeTime();

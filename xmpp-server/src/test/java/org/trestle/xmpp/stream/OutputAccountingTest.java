@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 import org.trestle.xmpp.stream.transport.OutputBatcher;
 
 /** Output to a real socket whose peer does not read. */
-final class OutputAccountingTest implements BufferListener {
+final class OutputAccountingTest implements BufferUsageListener {
     private static final String LARGE = "x".repeat(1 << 20);
 
     private final EventLoopGroup loops = new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());

@@ -35,19 +35,19 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.trestle.auth.sasl.SaslChannel;
+import org.trestle.auth.sasl.SaslConnectionProperties;
 import org.trestle.net.Admission;
+import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.ServerTls;
-import org.trestle.net.Transports;
 import org.trestle.net.admission.BusyGate;
 import org.trestle.net.admission.HandshakeGate;
 import org.trestle.net.admission.HandshakeLimits;
 import org.trestle.net.buffer.BufferBudgets;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stream.StreamCounters.Event;
-import org.trestle.xmpp.stream.c2s.ClientListener;
+import org.trestle.xmpp.stream.c2s.ClientPortListener;
 import org.trestle.xmpp.stream.c2s.ClientSettings;
-import org.trestle.xmpp.stream.component.ComponentListener;
+import org.trestle.xmpp.stream.component.ComponentPortListener;
 import org.trestle.xmpp.stream.component.ComponentSettings;
 import org.trestle.xmpp.stream.transport.tcp.StreamServer;
 import org.trestle.xmpp.stream.transport.tcp.XmppTls;
@@ -61,7 +61,7 @@ final class PortTest {
     private static final TestCertificate FIRST = TestCertificate.create();
     private static final TestCertificate SECOND = TestCertificate.create();
 
-    private static final EventLoopGroup GROUP = Transports.group(2, "port-test");
+    private static final EventLoopGroup GROUP = NettyTransportSelector.group(2, "port-test");
 
     private final FakeHost host = new FakeHost();
     private final AtomicReference<TestCertificate> certificate = new AtomicReference<>(FIRST);
@@ -146,7 +146,7 @@ final class PortTest {
     void aPortOfIpv6IsLikeAnyOther() throws Exception {
         InetAddress loopback = InetAddress.getByName("::1");
         assumeTrue(NetworkInterface.getByInetAddress(loopback) != null, "this machine has no IPv6");
-        clients = await(ClientListener.open(
+        clients = await(ClientPortListener.open(
                 GROUP, new InetSocketAddress(loopback, 0), ClientSettings.DEFAULT, this::tls, host));
         try (WireClient client = connect()) {
             client.startTls();
@@ -196,7 +196,7 @@ final class PortTest {
         try (WireClient client = client(ClientSettings.DEFAULT)) {
             client.startTls();
             client.login("juliet", "balcony");
-            SaslChannel channel = Objects.requireNonNull(host.mechanisms.channel);
+            SaslConnectionProperties channel = Objects.requireNonNull(host.mechanisms.channel);
             assertTrue(channel.secured());
             assertFalse(channel.plainAllowed());
             assertArrayEquals(
@@ -387,7 +387,7 @@ final class PortTest {
     void componentsConnectWithAndWithoutTls() throws Exception {
         String open = "<stream:stream xmlns='jabber:component:accept'"
                 + " xmlns:stream='http://etherx.jabber.org/streams' to='bridge.example.com'>";
-        components = await(ComponentListener.open(
+        components = await(ComponentPortListener.open(
                 GROUP,
                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                 ComponentSettings.DEFAULT,
@@ -435,7 +435,7 @@ final class PortTest {
     }
 
     private WireClient client(ClientSettings settings) throws IOException {
-        clients = await(ClientListener.open(
+        clients = await(ClientPortListener.open(
                 GROUP, new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), settings, this::tls, host));
         return connect();
     }

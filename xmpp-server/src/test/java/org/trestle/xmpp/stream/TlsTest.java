@@ -37,11 +37,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
-import org.trestle.auth.sasl.SaslChannel;
+import org.trestle.auth.sasl.SaslConnectionProperties;
+import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.ServerTls.Provider;
 import org.trestle.net.TlsExporter;
-import org.trestle.net.Transports;
-import org.trestle.xmpp.stream.c2s.ClientListener;
+import org.trestle.xmpp.stream.c2s.ClientPortListener;
 import org.trestle.xmpp.stream.c2s.ClientSettings;
 import org.trestle.xmpp.stream.transport.tcp.StreamServer;
 import org.trestle.xmpp.stream.transport.tcp.XmppTls;
@@ -52,7 +52,7 @@ final class TlsTest {
     private static final TestCertificate SERVER = TestCertificate.create();
     private static final TestCertificate CLIENT = TestCertificate.create();
     private static final TestCertificate UNTRUSTED = TestCertificate.create();
-    private static final EventLoopGroup GROUP = Transports.group(2, "tls-test");
+    private static final EventLoopGroup GROUP = NettyTransportSelector.group(2, "tls-test");
 
     private final FakeHost host = new FakeHost();
     private @Nullable StreamServer clients;
@@ -276,8 +276,8 @@ final class TlsTest {
         }
     }
 
-    private SaslChannel channel() {
-        SaslChannel channel = host.mechanisms.channel;
+    private SaslConnectionProperties channel() {
+        SaslConnectionProperties channel = host.mechanisms.channel;
         assertNotNull(channel);
         return channel;
     }
@@ -285,7 +285,7 @@ final class TlsTest {
     private WireClient client(Provider provider, List<X509Certificate> authorities) throws IOException {
         if (clients == null) {
             tls = XmppTls.forClients(new RecordingKeyManager(SERVER.keys()), authorities, provider);
-            clients = await(ClientListener.open(
+            clients = await(ClientPortListener.open(
                     GROUP,
                     new InetSocketAddress(InetAddress.getLoopbackAddress(), 0),
                     ClientSettings.DEFAULT,

@@ -118,7 +118,7 @@ final class XmlWriterTest {
             String value = text(random) + text(random);
             ByteBuf out = Unpooled.buffer();
             ByteBufUtil.writeUtf8(out, "<e" + XmlWriter.attribute("a", value) + " b=");
-            XmlBytes bytes = XmlBytes.begin();
+            XmlOutputBuffer bytes = XmlOutputBuffer.begin();
             bytes.quoted(out, value);
             bytes.flush(out);
             ByteBufUtil.writeUtf8(out, ">" + XmlWriter.doubleQuotable(value) + "</e>");

@@ -5,8 +5,8 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.trestle.deploy.bench.BenchmarkArguments;
-import org.trestle.deploy.bench.BenchmarkPage;
 import org.trestle.deploy.bench.BenchmarkRunner;
+import org.trestle.deploy.bench.ComparisonBenchmark;
 import org.trestle.deploy.bench.PerformanceTarget;
 import org.trestle.deploy.bench.Results;
 import org.trestle.deploy.bench.Workload;
@@ -21,8 +21,8 @@ import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 public final class ArchiveBench {
     static final String BASELINE = "Baseline";
 
-    public static final BenchmarkPage PAGE =
-            new BenchmarkPage("archive", "Archive benchmark: archived chat, pages and memory", """
+    public static final ComparisonBenchmark PAGE =
+            new ComparisonBenchmark("archive", "Archive benchmark: archived chat, pages and memory", """
             The chat was measured for {seconds} s after Trestle had warmed up for {warm-up} s. Each kind of page was \
             measured for {page-seconds} s after {page-warm-up} s. The column "Trestle" is one node. \
             See the [method](../reference/benchmarks.md#archives).""", """
@@ -42,13 +42,13 @@ public final class ArchiveBench {
         PAGE.main(arguments, ArchiveBench::plan);
     }
 
-    static BenchmarkPage.Measurement plan(Path distribution, Path scratch, BenchmarkArguments arguments) {
+    static ComparisonBenchmark.Measurement plan(Path distribution, Path scratch, BenchmarkArguments arguments) {
         int seconds = arguments.number("--seconds", 30, 1);
         int warmUp = arguments.number("--warm-up", 120, 0);
         int pageSeconds = Math.max(1, seconds / 4);
         int pageWarmUp = warmUp / 3;
         int clients = arguments.number("--chat-clients", XmppBenchmarkServer.USERS, 2);
-        int messages = arguments.number("--messages", 10_000_000, 2 * PagesWorkload.SMALL_MESSAGES);
+        int messages = arguments.number("--messages", 10_000_000, 2 * ArchivePagingWorkload.SMALL_MESSAGES);
         List<String> only = arguments.choices("--only", "idle", "chat", "pages");
         List<Workload<XmppBenchmarkServer>> workloads = new ArrayList<>();
         if (only.contains("idle")) {
@@ -58,7 +58,7 @@ public final class ArchiveBench {
             workloads.add(new ArchivedChatWorkload(clients, seconds, warmUp));
         }
         if (only.contains("pages")) {
-            workloads.add(new PagesWorkload(messages, pageSeconds, pageWarmUp));
+            workloads.add(new ArchivePagingWorkload(messages, pageSeconds, pageWarmUp));
         }
         List<XmppBenchmarkServer> servers = servers(distribution, scratch.resolve("server"), arguments);
         return () -> {

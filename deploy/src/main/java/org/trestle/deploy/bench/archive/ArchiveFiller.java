@@ -40,7 +40,7 @@ final class ArchiveFiller {
             """.replace(
                     "$sequence", "($base + n * (SELECT max(sequence) FROM original_records) + sequence)")
             .replace("$millis", "($start + n) * 1000")
-            .replace("$added", "($end - $first) * " + PagesWorkload.ORIGINALS_PER_ACCOUNT)
+            .replace("$added", "($end - $first) * " + ArchivePagingWorkload.ORIGINALS_PER_ACCOUNT)
             .replace("$base", Long.toString(FIRST_SEQUENCE));
 
     private static final String PROSODY = """

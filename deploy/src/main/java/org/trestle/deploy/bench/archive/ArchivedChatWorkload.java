@@ -9,11 +9,11 @@ import org.trestle.deploy.bench.PerformanceTarget;
 import org.trestle.deploy.bench.Workload;
 import org.trestle.deploy.bench.client.ClientEndpoint;
 import org.trestle.deploy.bench.client.DirectChat;
-import org.trestle.deploy.bench.client.ElementText;
 import org.trestle.deploy.bench.client.LoadGenerator;
 import org.trestle.deploy.bench.client.ResumableClient;
 import org.trestle.deploy.bench.client.TrafficDriver;
 import org.trestle.deploy.bench.client.TrafficMeasurement;
+import org.trestle.deploy.bench.client.XmlTextSearch;
 import org.trestle.deploy.bench.server.ServerSettings;
 import org.trestle.deploy.bench.server.TrestleXmppServer;
 import org.trestle.deploy.bench.server.XmppBenchmarkServer;
@@ -89,8 +89,8 @@ final class ArchivedChatWorkload implements Workload<XmppBenchmarkServer> {
         client.onStanza(stanza -> {
             if (!stanza.startsWith("<iq")) {
                 String archived = stanza.substring(stanza.lastIndexOf("<message"));
-                if (ElementText.sequence(archived) == lastSent
-                        && ElementText.attribute(archived, "from").equals(client.jid())) {
+                if (XmlTextSearch.sequence(archived) == lastSent
+                        && XmlTextSearch.attribute(archived, "from").equals(client.jid())) {
                     found.set(true);
                 }
             } else if (found.get()) {
@@ -99,7 +99,7 @@ final class ArchivedChatWorkload implements Workload<XmppBenchmarkServer> {
                 generator.fail("the archive of " + client.bareJid() + " lacks message " + lastSent);
             }
         });
-        client.send(ArchivePages.query(null));
+        client.send(ArchivePageRequester.query(null));
         return verified;
     }
 }

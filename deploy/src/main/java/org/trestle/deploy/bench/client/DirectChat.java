@@ -20,7 +20,7 @@ public final class DirectChat implements Conversation {
     public DirectChat(LoadGenerator generator, ResumableClient sender, ResumableClient recipient) {
         this.sender = sender;
         this.recipient = recipient.jid();
-        DeliverySequence sequence = new DeliverySequence(recipient.jid(), generator::fail);
+        DeliveryOrderVerifier sequence = new DeliveryOrderVerifier(recipient.jid(), generator::fail);
         recipient.onStanza(stanza -> {
             if (sequence.accept(stanza)) {
                 delivered.run();
@@ -41,7 +41,7 @@ public final class DirectChat implements Conversation {
     /** Returns a message with a body of about 64 bytes that includes the sequence number. */
     public static String message(String to, String type, long sequence) {
         return "<message xmlns='jabber:client' type='" + type + "' id='m" + sequence + "' to='" + to + "'><body>" + TEXT
-                + ElementText.marker(sequence) + "</body></message>";
+                + XmlTextSearch.marker(sequence) + "</body></message>";
     }
 
     @Override

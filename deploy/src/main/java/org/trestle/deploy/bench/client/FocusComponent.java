@@ -59,7 +59,7 @@ public final class FocusComponent extends SimpleChannelInboundHandler<ByteBuf> {
 
     private void handle(ChannelHandlerContext context, String element) {
         if (element.startsWith("<stream:stream")) {
-            write(context, "<handshake>" + sha1(ElementText.attribute(element, "id") + secret) + "</handshake>");
+            write(context, "<handshake>" + sha1(XmlTextSearch.attribute(element, "id") + secret) + "</handshake>");
         } else if (element.startsWith("<handshake")) {
             accepted = true;
         } else if (element.startsWith("<stream:error")) {
@@ -67,10 +67,11 @@ public final class FocusComponent extends SimpleChannelInboundHandler<ByteBuf> {
         } else if (element.startsWith("<iq")) {
             write(
                     context,
-                    "<iq type='result' id='" + ElementText.attribute(element, "id") + "' from='"
-                            + ElementText.attribute(element, "to") + "' to='" + ElementText.attribute(element, "from")
+                    "<iq type='result' id='" + XmlTextSearch.attribute(element, "id") + "' from='"
+                            + XmlTextSearch.attribute(element, "to") + "' to='"
+                            + XmlTextSearch.attribute(element, "from")
                             + "'><conference xmlns='http://jitsi.org/protocol/focus' ready='true'>"
-                            + ElementText.marker(ElementText.sequence(element)) + "</conference></iq>");
+                            + XmlTextSearch.marker(XmlTextSearch.sequence(element)) + "</conference></iq>");
         }
     }
 

@@ -137,15 +137,15 @@ public final class ResumableClient implements AuthenticatingConnection.Listener 
         if (element.startsWith("<r ")) {
             write("<a " + SM + " h='" + handled + "'/>");
         } else if (element.startsWith("<a ")) {
-            acknowledged = Long.parseLong(ElementText.attribute(element, "h"));
+            acknowledged = Long.parseLong(XmlTextSearch.attribute(element, "h"));
         } else if (connecting != null) {
             establish(element, connecting);
         } else {
             handled++;
-            if (ElementText.attribute(element, "type").equals("error")) {
-                generator.fail(jid() + " received an error: " + ElementText.excerpt(element));
+            if (XmlTextSearch.attribute(element, "type").equals("error")) {
+                generator.fail(jid() + " received an error: " + XmlTextSearch.excerpt(element));
             } else if (element.contains("urn:xmpp:ping") && element.startsWith("<iq")) {
-                send("<iq xmlns='jabber:client' type='result' id='" + ElementText.attribute(element, "id") + "'/>");
+                send("<iq xmlns='jabber:client' type='result' id='" + XmlTextSearch.attribute(element, "id") + "'/>");
             } else {
                 handler.accept(element);
             }
@@ -154,7 +154,7 @@ public final class ResumableClient implements AuthenticatingConnection.Listener 
 
     private void establish(String element, CompletableFuture<Void> established) {
         if (element.startsWith("<enabled") || element.startsWith("<resumed")) {
-            resumptionId = resumptionId.isEmpty() ? ElementText.attribute(element, "id") : resumptionId;
+            resumptionId = resumptionId.isEmpty() ? XmlTextSearch.attribute(element, "id") : resumptionId;
             if (resumptionId.isEmpty()) {
                 generator.fail("the session of " + jid() + " is not resumable: " + element);
             }
@@ -165,7 +165,7 @@ public final class ResumableClient implements AuthenticatingConnection.Listener 
         } else if (element.contains("<resource-constraint")) {
             Objects.requireNonNull(connection).close(element);
         } else {
-            generator.fail(jid() + " could not establish its session: " + ElementText.excerpt(element));
+            generator.fail(jid() + " could not establish its session: " + XmlTextSearch.excerpt(element));
         }
     }
 
@@ -181,7 +181,7 @@ public final class ResumableClient implements AuthenticatingConnection.Listener 
             return;
         }
         if (connecting == null || attempts == MAX_ATTEMPTS || reason.contains("not-authorized")) {
-            generator.fail(jid() + " was disconnected: " + ElementText.excerpt(reason));
+            generator.fail(jid() + " was disconnected: " + XmlTextSearch.excerpt(reason));
         } else {
             generator.countRetry();
             long delay = ThreadLocalRandom.current().nextLong(MIN_RETRY_MILLIS, MAX_RETRY_MILLIS);

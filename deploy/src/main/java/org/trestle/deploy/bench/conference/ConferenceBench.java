@@ -6,8 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 import org.trestle.deploy.bench.BenchmarkArguments;
-import org.trestle.deploy.bench.BenchmarkPage;
 import org.trestle.deploy.bench.BenchmarkRunner;
+import org.trestle.deploy.bench.ComparisonBenchmark;
 import org.trestle.deploy.bench.HostDescription;
 import org.trestle.deploy.bench.PerformanceTarget;
 import org.trestle.deploy.bench.Results;
@@ -20,7 +20,7 @@ import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
 /** The entry point of {@code deploy/bench conference}. */
 public final class ConferenceBench {
-    public static final BenchmarkPage PAGE = new BenchmarkPage(
+    public static final ComparisonBenchmark PAGE = new ComparisonBenchmark(
             "conference", "Conferencing benchmark: meetings, chat, reconnect storm and scale", """
             Message archives were off on all three servers. Trestle's figures are sums over its nodes. Each traffic figure \
             covers {seconds} s, and Trestle warmed up for {warm-up} s before the meetings and {chat-warm-up} s before the chat. \
@@ -46,7 +46,7 @@ public final class ConferenceBench {
         PAGE.main(arguments, ConferenceBench::plan);
     }
 
-    static BenchmarkPage.Measurement plan(Path distribution, Path scratch, BenchmarkArguments arguments) {
+    static ComparisonBenchmark.Measurement plan(Path distribution, Path scratch, BenchmarkArguments arguments) {
         ConferenceOptions options = ConferenceOptions.parse(arguments);
         List<XmppBenchmarkServer> servers = new ArrayList<>();
         for (String name : arguments.choices("--servers", "trestle", "prosody", "ejabberd")) {
@@ -76,7 +76,8 @@ public final class ConferenceBench {
             workloads.add(new ReconnectStormWorkload(options.stormSessions()));
         }
         if (options.runs("scale")) {
-            workloads.add(new ScaleWorkload(options.idleClients(), options.rooms(), options.scaleServers()));
+            workloads.add(
+                    new ClientAndRoomMemoryWorkload(options.idleClients(), options.rooms(), options.scaleServers()));
         }
         Results results = new BenchmarkRunner(System.out).run(servers, workloads, 1);
         results.note("seconds", options.seconds());

@@ -5,7 +5,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.trestle.deploy.bench.client.Conversation;
 import org.trestle.deploy.bench.client.DirectChat;
-import org.trestle.deploy.bench.client.ElementText;
+import org.trestle.deploy.bench.client.XmlTextSearch;
 import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
 /**
@@ -111,7 +111,7 @@ final class Meeting implements Conversation {
 
     /** Verifies a stanza that a participant has received. */
     void received(int participant, String stanza) {
-        long number = ElementText.sequence(stanza);
+        long number = XmlTextSearch.sequence(stanza);
         if (number == sequence && (awaited & (1 << participant)) != 0) {
             awaited &= ~(1 << participant);
         } else if (number >= 0 && participant == joining && awaitedOccupants > 0 && stanza.startsWith("<presence")) {

@@ -1,6 +1,6 @@
 package org.trestle.deploy.bench.conference;
 
-import org.trestle.deploy.bench.client.ElementText;
+import org.trestle.deploy.bench.client.XmlTextSearch;
 
 /** The stanzas of a meeting's participants, modeled on those of Jitsi Meet. Each carries a sequence number. */
 final class MeetingStanzas {
@@ -44,13 +44,13 @@ final class MeetingStanzas {
     }
 
     private static String status(long sequence) {
-        return "<status>" + ElementText.marker(sequence) + "</status>";
+        return "<status>" + XmlTextSearch.marker(sequence) + "</status>";
     }
 
     static String focusRequest(String focus, String room, long sequence) {
         return "<iq xmlns='jabber:client' type='set' id='f" + sequence + "' to='" + focus
                 + "'><conference xmlns='http://jitsi.org/protocol/focus' room='" + room + "'>"
-                + ElementText.marker(sequence) + "</conference></iq>";
+                + XmlTextSearch.marker(sequence) + "</conference></iq>";
     }
 
     /** Returns the request that accepts the default configuration of a new room (XEP-0045, section 10.1.2). */

@@ -7,7 +7,7 @@ import org.trestle.deploy.bench.PerformanceTarget;
 import org.trestle.deploy.bench.Workload;
 import org.trestle.deploy.bench.client.ClientEndpoint;
 import org.trestle.deploy.bench.client.CpuReading;
-import org.trestle.deploy.bench.client.DeliverySequence;
+import org.trestle.deploy.bench.client.DeliveryOrderVerifier;
 import org.trestle.deploy.bench.client.DirectChat;
 import org.trestle.deploy.bench.client.LoadGenerator;
 import org.trestle.deploy.bench.client.ResumableClient;
@@ -67,8 +67,8 @@ final class ReconnectStormWorkload implements Workload<XmppBenchmarkServer> {
         List<ClientEndpoint> survivors = nodes.subList(1, nodes.size());
         List<ResumableClient> clients = generator.login(nodes.subList(0, 1), sessions);
         List<ResumableClient> senders = generator.login(survivors, SENDERS);
-        List<DeliverySequence> deliveries = clients.stream()
-                .map(client -> new DeliverySequence(client.jid(), generator::fail))
+        List<DeliveryOrderVerifier> deliveries = clients.stream()
+                .map(client -> new DeliveryOrderVerifier(client.jid(), generator::fail))
                 .toList();
         generator.run(() -> {
             for (int i = 0; i < sessions; i++) {
@@ -110,7 +110,7 @@ final class ReconnectStormWorkload implements Workload<XmppBenchmarkServer> {
         }
     }
 
-    private static void awaitDeliveries(LoadGenerator generator, List<DeliverySequence> deliveries, int messages)
+    private static void awaitDeliveries(LoadGenerator generator, List<DeliveryOrderVerifier> deliveries, int messages)
             throws IOException {
         generator.awaitCondition(
                 () -> deliveries.stream().allMatch(sequence -> sequence.received() == messages),

@@ -4,8 +4,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import org.trestle.deploy.bench.BenchmarkArguments;
-import org.trestle.deploy.bench.BenchmarkPage;
 import org.trestle.deploy.bench.BenchmarkRunner;
+import org.trestle.deploy.bench.ComparisonBenchmark;
 import org.trestle.deploy.bench.Results;
 import org.trestle.deploy.bench.server.EjabberdServer;
 import org.trestle.deploy.bench.server.ProsodyServer;
@@ -15,8 +15,8 @@ import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
 /** The entry point of {@code deploy/bench federation}. */
 public final class FederationBench {
-    public static final BenchmarkPage PAGE =
-            new BenchmarkPage("federation", "Federation benchmark: CPU per message between two servers", """
+    public static final ComparisonBenchmark PAGE = new ComparisonBenchmark(
+            "federation", "Federation benchmark: CPU per message between two servers", """
             Each figure is the sum over two single-node servers of the same kind, with message archives off. It covers \
             {seconds} s, and Trestle warmed up for {warm-up} s. See the [method](../reference/benchmarks.md#federation).""", """
               --servers LIST     servers, separated by commas: trestle, prosody, ejabberd (default all)
@@ -32,7 +32,7 @@ public final class FederationBench {
         PAGE.main(arguments, FederationBench::plan);
     }
 
-    static BenchmarkPage.Measurement plan(Path distribution, Path scratch, BenchmarkArguments arguments) {
+    static ComparisonBenchmark.Measurement plan(Path distribution, Path scratch, BenchmarkArguments arguments) {
         FederatedChatWorkload chat = new FederatedChatWorkload(
                 arguments.number("--clients", 500, 1),
                 arguments.number("--seconds", 30, 1),

@@ -12,7 +12,7 @@ final class BenchmarkRoom {
                     + "<x xmlns='jabber:x:data' type='submit'/></query></iq>";
 
     private final String jid;
-    private final List<LoadStream> occupants = new ArrayList<>();
+    private final List<LoadGeneratorConnection> occupants = new ArrayList<>();
 
     BenchmarkRoom(XmppLoad load, XmppBenchmarkServer server, String name, int occupants) throws IOException {
         this.jid = name + "@" + XmppBenchmarkServer.ROOMS;
@@ -26,7 +26,7 @@ final class BenchmarkRoom {
         return jid;
     }
 
-    List<LoadStream> occupants() {
+    List<LoadGeneratorConnection> occupants() {
         return occupants;
     }
 

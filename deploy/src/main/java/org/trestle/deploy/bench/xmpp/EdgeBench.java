@@ -154,7 +154,7 @@ public final class EdgeBench {
     private static Memory idleMemory(ForwardingProxy edge, int connections) throws IOException {
         try (XmppLoad load = new XmppLoad()) {
             long before = ResourceUsage.of(edge.processes()).memoryBytes();
-            List<LoadStream> streams =
+            List<LoadGeneratorConnection> streams =
                     LoginWorkload.logins(load, edge.clients(), ClientTransport.TLS, connections, "idle");
             ThroughputWorkload.after(load, SETTLE_SECONDS);
             long after = ResourceUsage.of(edge.processes()).memoryBytes();
@@ -197,8 +197,8 @@ public final class EdgeBench {
         List<WindowedFlow> flows = new ArrayList<>();
         for (int i = 0; i < ThroughputWorkload.PAIRS; i++) {
             int recipient = ThroughputWorkload.PAIRS + i;
-            LoadStream sender = load.login(address, ClientTransport.TLS, "u" + i, resource);
-            LoadStream receiver = load.login(address, ClientTransport.TLS, "u" + recipient, resource);
+            LoadGeneratorConnection sender = load.login(address, ClientTransport.TLS, "u" + i, resource);
+            LoadGeneratorConnection receiver = load.login(address, ClientTransport.TLS, "u" + recipient, resource);
             WindowedFlow flow = new WindowedFlow(
                     sender, ThroughputWorkload.message("", ThroughputWorkload.user(recipient, resource)), window, null);
             receiver.count(flow::arrived);

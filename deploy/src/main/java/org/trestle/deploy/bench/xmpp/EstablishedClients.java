@@ -13,12 +13,13 @@ final class EstablishedClients implements AutoCloseable {
     private static final int PERIOD_MILLIS = 500;
 
     private final XmppLoad load = new XmppLoad();
-    private final List<LoadStream> streams = new ArrayList<>();
+    private final List<LoadGeneratorConnection> streams = new ArrayList<>();
     private final ConcurrentLinkedQueue<Long> roundTripNanos = new ConcurrentLinkedQueue<>();
 
     EstablishedClients(InetSocketAddress server, int count) throws IOException {
         for (int i = 0; i < count; i++) {
-            LoadStream stream = load.login(server, ClientTransport.TLS, RosterAccounts.name(i), "established");
+            LoadGeneratorConnection stream =
+                    load.login(server, ClientTransport.TLS, RosterAccounts.name(i), "established");
             streams.add(stream);
             exchange(
                     stream,
@@ -26,7 +27,7 @@ final class EstablishedClients implements AutoCloseable {
         }
     }
 
-    private void exchange(LoadStream stream, String message) {
+    private void exchange(LoadGeneratorConnection stream, String message) {
         long sent = System.nanoTime();
         stream.requestAsync(message, "</message>").thenRun(() -> {
             roundTripNanos.add(System.nanoTime() - sent);

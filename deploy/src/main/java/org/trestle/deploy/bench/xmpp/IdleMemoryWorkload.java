@@ -60,10 +60,10 @@ final class IdleMemoryWorkload implements Workload<XmppBenchmarkServer> {
     public Sample run(XmppBenchmarkServer server) throws IOException {
         try (XmppLoad load = new XmppLoad()) {
             long before = ResourceUsage.of(server.processes()).memoryBytes();
-            List<LoadStream> streams = LoginWorkload.logins(load, server, transport, count, "idle");
+            List<LoadGeneratorConnection> streams = LoginWorkload.logins(load, server, transport, count, "idle");
             ThroughputWorkload.after(load, SETTLE_SECONDS);
             long after = ResourceUsage.of(server.processes()).memoryBytes();
-            streams.forEach(LoadStream::close);
+            streams.forEach(LoadGeneratorConnection::close);
             return new Sample(
                     (after - before) / 1024.0 / count, String.format(Locale.ROOT, "%d MiB in total", after >> 20));
         }

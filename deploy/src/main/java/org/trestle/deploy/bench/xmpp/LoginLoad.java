@@ -112,9 +112,9 @@ final class LoginLoad implements AutoCloseable {
             worker.loop.execute(worker::tick);
         }
         Tally total = new Tally();
-        int timeoutSeconds = (int) duration.plus(TIMEOUT).toSeconds() + LoadStream.TIMEOUT_SECONDS;
+        int timeoutSeconds = (int) duration.plus(TIMEOUT).toSeconds() + LoadGeneratorConnection.TIMEOUT_SECONDS;
         for (Worker worker : workers) {
-            total.add(LoadStream.await(worker.done, "the end of the logins", timeoutSeconds));
+            total.add(LoadGeneratorConnection.await(worker.done, "the end of the logins", timeoutSeconds));
         }
         return total;
     }

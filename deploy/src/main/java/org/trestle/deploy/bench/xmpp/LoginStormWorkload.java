@@ -93,9 +93,10 @@ final class LoginStormWorkload implements Workload<XmppBenchmarkServer> {
                 logins.add(CompletableFuture.runAsync(() -> login(load, server, number, arrivals), due));
             }
             for (CompletableFuture<Void> login : logins) {
-                LoadStream.await(login, "logins", TIMEOUT_SECONDS);
+                LoadGeneratorConnection.await(login, "logins", TIMEOUT_SECONDS);
             }
-            LoadStream.await(arrivals.complete(), "presence: " + arrivals.missing() + " are missing", TIMEOUT_SECONDS);
+            LoadGeneratorConnection.await(
+                    arrivals.complete(), "presence: " + arrivals.missing() + " are missing", TIMEOUT_SECONDS);
             return ResourceUsage.of(server.processes());
         } finally {
             threads.shutdownNow();
@@ -104,13 +105,14 @@ final class LoginStormWorkload implements Workload<XmppBenchmarkServer> {
 
     private static void login(XmppLoad load, XmppBenchmarkServer server, int number, PresenceCounter arrivals) {
         try {
-            LoadStream stream = load.login(server.clients(), ClientTransport.PLAIN, RosterAccounts.name(number), "s");
+            LoadGeneratorConnection stream =
+                    load.login(server.clients(), ClientTransport.PLAIN, RosterAccounts.name(number), "s");
             String roster = stream.request(RosterAccounts.ROSTER, "</iq>");
             int both = roster.split("subscription=.both", -1).length - 1;
             if (both != RosterAccounts.CONTACTS) {
                 throw new IOException("the roster of " + RosterAccounts.name(number) + " has " + both + " contacts");
             }
-            stream.write("<presence/>", new PresenceScan(from -> arrivals.arrived(number, from)));
+            stream.write("<presence/>", new AvailablePresenceScanner(from -> arrivals.arrived(number, from)));
         } catch (IOException failed) {
             throw new java.io.UncheckedIOException(failed);
         }

@@ -60,36 +60,36 @@ final class LoginWorkload implements Workload<XmppBenchmarkServer> {
         try (XmppLoad load = new XmppLoad()) {
             long warm = System.nanoTime() + WARM_UP.toNanos();
             while (System.nanoTime() < warm) {
-                logins(load, server, transport, 2 * CONCURRENCY, "warm").forEach(LoadStream::close);
+                logins(load, server, transport, 2 * CONCURRENCY, "warm").forEach(LoadGeneratorConnection::close);
             }
             ResourceUsage start = ResourceUsage.of(server.processes());
             long from = System.nanoTime();
-            List<LoadStream> streams = logins(load, server, transport, LOGINS, "login");
+            List<LoadGeneratorConnection> streams = logins(load, server, transport, LOGINS, "login");
             double seconds = (System.nanoTime() - from) / 1e9;
             long micros = ResourceUsage.of(server.processes()).cpuMicros() - start.cpuMicros();
-            streams.forEach(LoadStream::close);
+            streams.forEach(LoadGeneratorConnection::close);
             return new Sample(micros / 1e3 / LOGINS, String.format(Locale.ROOT, "%.0f logins/s", LOGINS / seconds));
         }
     }
 
     /** Logs in {@code count} clients, each with a different resource. */
-    static List<LoadStream> logins(
+    static List<LoadGeneratorConnection> logins(
             XmppLoad load, XmppBenchmarkServer server, ClientTransport transport, int count, String resource)
             throws IOException {
         return logins(load, transport.to(server), transport, count, resource);
     }
 
-    static List<LoadStream> logins(
+    static List<LoadGeneratorConnection> logins(
             XmppLoad load, InetSocketAddress address, ClientTransport transport, int count, String resource)
             throws IOException {
         ExecutorService threads = Executors.newFixedThreadPool(CONCURRENCY);
         try {
             AtomicInteger next = new AtomicInteger();
-            List<CompletableFuture<List<LoadStream>>> workers = new ArrayList<>();
+            List<CompletableFuture<List<LoadGeneratorConnection>>> workers = new ArrayList<>();
             for (int i = 0; i < CONCURRENCY; i++) {
                 workers.add(CompletableFuture.supplyAsync(
                         () -> {
-                            List<LoadStream> streams = new ArrayList<>();
+                            List<LoadGeneratorConnection> streams = new ArrayList<>();
                             for (int n = next.getAndIncrement(); n < count; n = next.getAndIncrement()) {
                                 try {
                                     streams.add(load.login(
@@ -102,9 +102,9 @@ final class LoginWorkload implements Workload<XmppBenchmarkServer> {
                         },
                         threads));
             }
-            List<LoadStream> all = new ArrayList<>();
-            for (CompletableFuture<List<LoadStream>> worker : workers) {
-                all.addAll(LoadStream.await(worker, "logins", TIMEOUT_SECONDS));
+            List<LoadGeneratorConnection> all = new ArrayList<>();
+            for (CompletableFuture<List<LoadGeneratorConnection>> worker : workers) {
+                all.addAll(LoadGeneratorConnection.await(worker, "logins", TIMEOUT_SECONDS));
             }
             return all;
         } finally {

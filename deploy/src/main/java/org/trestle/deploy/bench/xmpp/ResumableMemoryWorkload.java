@@ -50,17 +50,18 @@ final class ResumableMemoryWorkload implements Workload<XmppBenchmarkServer> {
     public Sample run(XmppBenchmarkServer server) throws IOException {
         try (XmppLoad load = new XmppLoad()) {
             long before = ResourceUsage.of(server.processes()).memoryBytes();
-            List<LoadStream> streams = LoginWorkload.logins(load, server, ClientTransport.PLAIN, count, "idle");
+            List<LoadGeneratorConnection> streams =
+                    LoginWorkload.logins(load, server, ClientTransport.PLAIN, count, "idle");
             ThroughputWorkload.after(load, SETTLE_SECONDS);
             long alike = ResourceUsage.of(server.processes()).memoryBytes();
-            LoadStream.await(
+            LoadGeneratorConnection.await(
                     CompletableFuture.allOf(streams.stream()
                             .map(stream -> stream.requestAsync(ThroughputWorkload.ENABLE, "<enabled"))
                             .toArray(CompletableFuture[]::new)),
                     "resumable sessions");
             ThroughputWorkload.after(load, SETTLE_SECONDS);
             long after = ResourceUsage.of(server.processes()).memoryBytes();
-            streams.forEach(LoadStream::close);
+            streams.forEach(LoadGeneratorConnection::close);
             double without = (alike - before) / 1024.0 / count;
             double withResumption = (after - before) / 1024.0 / count;
             return new Sample(

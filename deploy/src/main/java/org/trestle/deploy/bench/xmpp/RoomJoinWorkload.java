@@ -55,8 +55,8 @@ final class RoomJoinWorkload implements Workload<XmppBenchmarkServer> {
             BenchmarkRoom room = new BenchmarkRoom(load, server, "storm", OCCUPANTS);
             room.open();
             PresenceCounter counter = new PresenceCounter(load);
-            for (LoadStream person : room.occupants()) {
-                person.count(LoadStream.PRESENCE_END, counter::add);
+            for (LoadGeneratorConnection person : room.occupants()) {
+                person.count(LoadGeneratorConnection.PRESENCE_END, counter::add);
             }
             int rehearsals = WarmUpRuns.run(() -> rehearse(load, server, room, counter, 0))
                     + WarmUpRuns.run(() -> rehearse(load, server, room, counter, PERIOD_MICROS));
@@ -103,7 +103,7 @@ final class RoomJoinWorkload implements Workload<XmppBenchmarkServer> {
                             person * periodMicros,
                             TimeUnit.MICROSECONDS);
         }
-        LoadStream.await(all, "presence in a room", TIMEOUT_SECONDS);
+        LoadGeneratorConnection.await(all, "presence in a room", TIMEOUT_SECONDS);
         return ResourceUsage.of(server.processes()).cpuMicros() - start.cpuMicros();
     }
 

@@ -64,7 +64,7 @@ final class RoomMessageWorkload implements Workload<XmppBenchmarkServer> {
             ThroughputWorkload.after(load, 1);
             WindowedFlow flow = new WindowedFlow(room.occupants().get(0), message(room.jid()), WINDOW, null);
             int[] readers = new int[WINDOW + 1]; // The number of recipients so far, for each message in flight.
-            for (LoadStream reader : room.occupants()) {
+            for (LoadGeneratorConnection reader : room.occupants()) {
                 long[] read = {0};
                 reader.count(messages -> {
                     int over = 0;

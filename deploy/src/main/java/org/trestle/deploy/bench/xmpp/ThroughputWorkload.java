@@ -137,8 +137,8 @@ final class ThroughputWorkload implements Workload<XmppBenchmarkServer> {
             throws IOException {
         List<WindowedFlow> flows = new ArrayList<>();
         for (int i = 0; i < PAIRS; i++) {
-            LoadStream sender = load.client(transport.to(server), transport, i, "s");
-            LoadStream receiver = load.client(transport.toOther(server), transport, PAIRS + i, "r");
+            LoadGeneratorConnection sender = load.client(transport.to(server), transport, i, "s");
+            LoadGeneratorConnection receiver = load.client(transport.toOther(server), transport, PAIRS + i, "r");
             WindowedFlow flow = new WindowedFlow(
                     sender, message("", user(PAIRS + i, "r")), latencies == null ? WINDOW : 4096, latencies);
             receiver.count(flow::arrived);
@@ -151,9 +151,10 @@ final class ThroughputWorkload implements Workload<XmppBenchmarkServer> {
     private static List<WindowedFlow> resumable(XmppLoad load, XmppBenchmarkServer server) throws IOException {
         List<WindowedFlow> flows = new ArrayList<>();
         for (int i = 0; i < PAIRS; i++) {
-            LoadStream sender = load.client(server.clients(), ClientTransport.PLAIN, i, "s");
-            LoadStream receiver = load.client(server.otherClients(), ClientTransport.PLAIN, PAIRS + i, "r");
-            for (LoadStream stream : List.of(sender, receiver)) {
+            LoadGeneratorConnection sender = load.client(server.clients(), ClientTransport.PLAIN, i, "s");
+            LoadGeneratorConnection receiver =
+                    load.client(server.otherClients(), ClientTransport.PLAIN, PAIRS + i, "r");
+            for (LoadGeneratorConnection stream : List.of(sender, receiver)) {
                 stream.request(ENABLE, "<enabled");
                 stream.request("", ">");
             }
@@ -172,10 +173,10 @@ final class ThroughputWorkload implements Workload<XmppBenchmarkServer> {
     }
 
     private static List<WindowedFlow> fromComponent(XmppLoad load, XmppBenchmarkServer server) throws IOException {
-        LoadStream component = load.component(server, server.components(), 1);
+        LoadGeneratorConnection component = load.component(server, server.components(), 1);
         List<WindowedFlow> flows = new ArrayList<>();
         for (int i = 0; i < PAIRS; i++) {
-            LoadStream receiver = load.client(server.otherClients(), ClientTransport.PLAIN, i, "r");
+            LoadGeneratorConnection receiver = load.client(server.otherClients(), ClientTransport.PLAIN, i, "r");
             WindowedFlow flow =
                     new WindowedFlow(component, message("a@" + server.component(1), user(i, "r")), WINDOW, null);
             receiver.count(flow::arrived);
@@ -185,10 +186,10 @@ final class ThroughputWorkload implements Workload<XmppBenchmarkServer> {
     }
 
     private static List<WindowedFlow> toComponent(XmppLoad load, XmppBenchmarkServer server) throws IOException {
-        LoadStream component = load.component(server, server.otherComponents(), 1);
+        LoadGeneratorConnection component = load.component(server, server.otherComponents(), 1);
         List<WindowedFlow> flows = new ArrayList<>();
         for (int i = 0; i < PAIRS; i++) {
-            LoadStream sender = load.client(server.clients(), ClientTransport.PLAIN, i, "s");
+            LoadGeneratorConnection sender = load.client(server.clients(), ClientTransport.PLAIN, i, "s");
             flows.add(new WindowedFlow(sender, message("", "a@" + server.component(1)), WINDOW, null));
         }
         int[] next = {0};
@@ -203,8 +204,8 @@ final class ThroughputWorkload implements Workload<XmppBenchmarkServer> {
     }
 
     private static List<WindowedFlow> betweenComponents(XmppLoad load, XmppBenchmarkServer server) throws IOException {
-        LoadStream from = load.component(server, server.components(), 1);
-        LoadStream to = load.component(server, server.otherComponents(), 2);
+        LoadGeneratorConnection from = load.component(server, server.components(), 1);
+        LoadGeneratorConnection to = load.component(server, server.otherComponents(), 2);
         WindowedFlow flow = new WindowedFlow(
                 from, message("a@" + server.component(1), "b@" + server.component(2)), PAIRS * WINDOW, null);
         to.count(flow::arrived);
@@ -221,11 +222,12 @@ final class ThroughputWorkload implements Workload<XmppBenchmarkServer> {
     }
 
     static void on(XmppLoad load, Runnable task) throws IOException {
-        LoadStream.await(CompletableFuture.runAsync(task, load.group().next()), "the load");
+        LoadGeneratorConnection.await(
+                CompletableFuture.runAsync(task, load.group().next()), "the load");
     }
 
     static long on(XmppLoad load, List<WindowedFlow> flows) throws IOException {
-        return LoadStream.await(
+        return LoadGeneratorConnection.await(
                 CompletableFuture.supplyAsync(
                         () -> flows.stream().mapToLong(WindowedFlow::received).sum(),
                         load.group().next()),
@@ -236,7 +238,7 @@ final class ThroughputWorkload implements Workload<XmppBenchmarkServer> {
     static void after(XmppLoad load, int seconds) throws IOException {
         CompletableFuture<Void> over = new CompletableFuture<>();
         load.group().next().schedule(() -> over.complete(null), seconds, TimeUnit.SECONDS);
-        LoadStream.await(over, "the load", seconds + LoadStream.TIMEOUT_SECONDS);
+        LoadGeneratorConnection.await(over, "the load", seconds + LoadGeneratorConnection.TIMEOUT_SECONDS);
     }
 
     /** Waits until all sent messages have arrived. Throws if any were lost or duplicated. */
@@ -244,7 +246,7 @@ final class ThroughputWorkload implements Workload<XmppBenchmarkServer> {
         long sent = 0;
         long received = 0;
         for (int seconds = 0; seconds < 10; seconds++) {
-            sent = LoadStream.await(
+            sent = LoadGeneratorConnection.await(
                     CompletableFuture.supplyAsync(
                             () -> flows.stream().mapToLong(WindowedFlow::sent).sum(),
                             load.group().next()),

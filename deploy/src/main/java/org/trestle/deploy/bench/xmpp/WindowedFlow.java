@@ -9,7 +9,7 @@ import org.trestle.deploy.bench.client.DelayHistogram;
  * message. Used only on the load generator's thread.
  */
 final class WindowedFlow {
-    private final LoadStream from;
+    private final LoadGeneratorConnection from;
     private final ByteBuf message;
     private final @Nullable DelayHistogram latencies;
     private final long[] departures;
@@ -18,7 +18,7 @@ final class WindowedFlow {
     private boolean open;
 
     /** @param window the maximum number of messages in flight */
-    WindowedFlow(LoadStream from, String message, int window, @Nullable DelayHistogram latencies) {
+    WindowedFlow(LoadGeneratorConnection from, String message, int window, @Nullable DelayHistogram latencies) {
         this.from = from;
         this.message = from.bytes(message);
         this.latencies = latencies;

@@ -43,7 +43,7 @@ final class XmppLoad implements AutoCloseable {
             Epoll.isAvailable() ? EpollSocketChannel.class : NioSocketChannel.class;
     private final SslContext tls;
     private final Map<String, byte[]> salted = new ConcurrentHashMap<>();
-    private final Set<LoadStream> streams = ConcurrentHashMap.newKeySet();
+    private final Set<LoadGeneratorConnection> streams = ConcurrentHashMap.newKeySet();
 
     XmppLoad() throws IOException {
         tls = SslContextBuilder.forClient()
@@ -57,17 +57,17 @@ final class XmppLoad implements AutoCloseable {
     }
 
     /** Returns a client that has logged in with SCRAM-SHA-1, bound {@code resource} and sent initial presence. */
-    LoadStream client(InetSocketAddress server, ClientTransport transport, int number, String resource)
+    LoadGeneratorConnection client(InetSocketAddress server, ClientTransport transport, int number, String resource)
             throws IOException {
-        LoadStream stream = login(server, transport, "u" + number, resource);
+        LoadGeneratorConnection stream = login(server, transport, "u" + number, resource);
         stream.write("<presence/>");
         stream.request("<iq type='get' id='p'><ping xmlns='urn:xmpp:ping'/></iq>", "result");
         return stream;
     }
 
-    LoadStream login(InetSocketAddress server, ClientTransport transport, String user, String resource)
+    LoadGeneratorConnection login(InetSocketAddress server, ClientTransport transport, String user, String resource)
             throws IOException {
-        LoadStream stream = connect(server);
+        LoadGeneratorConnection stream = connect(server);
         String opening = transport == ClientTransport.WEB_SOCKET ? OPEN : STREAM;
         if (transport == ClientTransport.WEB_SOCKET) {
             stream.secure(tls);
@@ -94,8 +94,8 @@ final class XmppLoad implements AutoCloseable {
         return stream;
     }
 
-    private LoadStream connect(InetSocketAddress server) throws IOException {
-        LoadStream stream = LoadStream.connect(group, type, server);
+    private LoadGeneratorConnection connect(InetSocketAddress server) throws IOException {
+        LoadGeneratorConnection stream = LoadGeneratorConnection.connect(group, type, server);
         streams.add(stream);
         stream.channel().closeFuture().addListener(closed -> streams.remove(stream));
         return stream;
@@ -105,11 +105,12 @@ final class XmppLoad implements AutoCloseable {
      * Connects a component and waits until the server routes stanzas to it. Retries if the server refuses, which it
      * does while the component's previous connection is still open.
      */
-    LoadStream component(XmppBenchmarkServer server, InetSocketAddress address, int number) throws IOException {
+    LoadGeneratorConnection component(XmppBenchmarkServer server, InetSocketAddress address, int number)
+            throws IOException {
         long until = System.nanoTime() + TimeUnit.SECONDS.toNanos(COMPONENT_SECONDS);
         while (true) {
             try {
-                LoadStream stream = accepted(server, address, number);
+                LoadGeneratorConnection stream = accepted(server, address, number);
                 reached(stream, "a@" + server.component(number), until);
                 return stream;
             } catch (IOException refused) {
@@ -121,8 +122,9 @@ final class XmppLoad implements AutoCloseable {
         }
     }
 
-    private LoadStream accepted(XmppBenchmarkServer server, InetSocketAddress address, int number) throws IOException {
-        LoadStream stream = connect(address);
+    private LoadGeneratorConnection accepted(XmppBenchmarkServer server, InetSocketAddress address, int number)
+            throws IOException {
+        LoadGeneratorConnection stream = connect(address);
         String header = stream.request(
                 "<?xml version='1.0'?><stream:stream xmlns='jabber:component:accept'"
                         + " xmlns:stream='http://etherx.jabber.org/streams' to='" + server.component(number) + "'>",
@@ -142,7 +144,7 @@ final class XmppLoad implements AutoCloseable {
      * Makes the component send messages to its own JID until one arrives. A server may accept a component's connection
      * before it starts to route stanzas to it.
      */
-    private void reached(LoadStream component, String jid, long until) throws IOException {
+    private void reached(LoadGeneratorConnection component, String jid, long until) throws IOException {
         for (int i = 0; System.nanoTime() < until; i++) {
             String hello = "hello" + i;
             String message =
@@ -156,7 +158,7 @@ final class XmppLoad implements AutoCloseable {
         throw new IOException("nothing arrives at " + jid);
     }
 
-    private void scram(LoadStream stream, String user) throws IOException {
+    private void scram(LoadGeneratorConnection stream, String user) throws IOException {
         ScramClient scram = new ScramClient(user, salted);
         stream.request(scram.response(stream.request(scram.auth(), ScramClient.CHALLENGE_END)), "<success");
         stream.request("", ">");
@@ -174,8 +176,9 @@ final class XmppLoad implements AutoCloseable {
     /** Closes all streams and waits up to two minutes for the server to close them too. */
     void endAll() throws IOException {
         List<CompletableFuture<Void>> ends =
-                List.copyOf(streams).stream().map(LoadStream::end).toList();
-        LoadStream.await(CompletableFuture.allOf(ends.toArray(CompletableFuture[]::new)), "the end", END_SECONDS);
+                List.copyOf(streams).stream().map(LoadGeneratorConnection::end).toList();
+        LoadGeneratorConnection.await(
+                CompletableFuture.allOf(ends.toArray(CompletableFuture[]::new)), "the end", END_SECONDS);
     }
 
     /** Releases all connections. A server that is slow to close its streams does not invalidate the measurement. */
@@ -184,7 +187,7 @@ final class XmppLoad implements AutoCloseable {
         try {
             endAll();
         } catch (IOException late) {
-            streams.forEach(LoadStream::close);
+            streams.forEach(LoadGeneratorConnection::close);
         } finally {
             group.shutdownGracefully(0, 2, TimeUnit.SECONDS).awaitUninterruptibly();
         }

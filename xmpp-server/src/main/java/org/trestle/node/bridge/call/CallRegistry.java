@@ -12,10 +12,10 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.node.bridge.link.ServerLink;
+import org.trestle.node.bridge.link.BridgeClusterLink;
 import org.trestle.xmpp.feature.calls.CallsFeature;
 import org.trestle.xmpp.feature.calls.live.AdmissionTicket;
-import org.trestle.xmpp.feature.calls.live.SpaceHost;
+import org.trestle.xmpp.feature.calls.live.SpaceHostingBridge;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.xml.Element;
 
@@ -37,8 +37,8 @@ public final class CallRegistry {
      */
     private static final Duration PING_AFTER = Duration.ofSeconds(20);
 
-    final ServerLink link;
-    final SenderLimiter limiter;
+    final BridgeClusterLink link;
+    final AccountRateLimiter limiter;
     final TicketChecker tickets;
     final LongSupplier nanoTime;
 
@@ -49,11 +49,11 @@ public final class CallRegistry {
     /** The calls that the cluster has assigned to this bridge, by call ID, from the latest heartbeat response. */
     private Map<String, Element> claims = Map.of();
 
-    public CallRegistry(ServerLink link, String secret, MediaBackend backend, LongSupplier nanoTime) {
+    public CallRegistry(BridgeClusterLink link, String secret, MediaBackend backend, LongSupplier nanoTime) {
         this.link = link;
         this.backend = backend;
         this.nanoTime = nanoTime;
-        this.limiter = new SenderLimiter(nanoTime);
+        this.limiter = new AccountRateLimiter(nanoTime);
         this.tickets = new TicketChecker(secret, instance, nanoTime);
     }
 
@@ -69,7 +69,7 @@ public final class CallRegistry {
     @Nullable
     HostedCall open(AdmissionTicket ticket) {
         HostedCall call = calls.get(ticket.call());
-        if (call == null && calls.size() < SpaceHost.MAX_CALLS) {
+        if (call == null && calls.size() < SpaceHostingBridge.MAX_CALLS) {
             call = new HostedCall(ticket.call(), ticket.space(), link, limiter, backend);
             Element claim = claims.get(ticket.call());
             call.lock(claim != null && "true".equals(claim.attribute("locked")));

@@ -5,8 +5,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.node.bridge.call.AccountRateLimiter.Limit;
 import org.trestle.node.bridge.call.HostedCall.Departure;
-import org.trestle.node.bridge.call.SenderLimiter.Limit;
 import org.trestle.xmpp.feature.calls.CallsFeature;
 import org.trestle.xmpp.feature.calls.live.AdmissionTicket;
 import org.trestle.xmpp.jid.FullJid;
@@ -33,7 +33,7 @@ public final class CallStanzaHandler {
     private static final StanzaError NOT_IN_CALL = StanzaError.of(Condition.NOT_ACCEPTABLE, "you are not in this call");
 
     private final CallRegistry calls;
-    private final SenderLimiter limiter;
+    private final AccountRateLimiter limiter;
 
     public CallStanzaHandler(CallRegistry calls) {
         this.calls = calls;

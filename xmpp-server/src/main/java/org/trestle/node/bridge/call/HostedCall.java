@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
-import org.trestle.node.bridge.link.ServerLink;
+import org.trestle.node.bridge.link.BridgeClusterLink;
 import org.trestle.xmpp.feature.calls.CallsFeature;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
@@ -48,8 +48,8 @@ public final class HostedCall {
     private final String id;
     private final String space;
     private final BareJid jid;
-    private final ServerLink link;
-    private final SenderLimiter limiter;
+    private final BridgeClusterLink link;
+    private final AccountRateLimiter limiter;
     private final String mode;
     private final int capacity;
     private final CallMedia media;
@@ -66,7 +66,7 @@ public final class HostedCall {
 
     boolean reporting;
 
-    HostedCall(String id, String space, ServerLink link, SenderLimiter limiter, MediaBackend backend) {
+    HostedCall(String id, String space, BridgeClusterLink link, AccountRateLimiter limiter, MediaBackend backend) {
         this.id = id;
         this.space = space;
         this.jid = BareJid.of(id, link.domain().domain());
@@ -129,7 +129,7 @@ public final class HostedCall {
 
     /** Refuses a malformed request with {@code bad-request}, and counts it against the sender's limit for invalid input. */
     public void refuseInvalid(CallParticipant from, Iq request, String reason) {
-        limiter.tryAcquire(from.jid(), SenderLimiter.Limit.INVALID);
+        limiter.tryAcquire(from.jid(), AccountRateLimiter.Limit.INVALID);
         refuse(request, StanzaError.of(Condition.BAD_REQUEST, reason));
     }
 

@@ -31,7 +31,7 @@ final class JanusBackend implements MediaBackend, JanusSupervisor.Listener {
     /** A running Janus, with the handle that creates and destroys rooms. */
     record Instance(JanusSession session, JanusHandle control) {}
 
-    final RelayCredentials relays;
+    final JanusTurnCredentials relays;
     final ScheduledExecutorService loop;
     final LongSupplier nanoTime;
 
@@ -48,7 +48,7 @@ final class JanusBackend implements MediaBackend, JanusSupervisor.Listener {
     JanusBackend(
             int capacity,
             @Nullable MediaBackend fallback,
-            RelayCredentials relays,
+            JanusTurnCredentials relays,
             ScheduledExecutorService loop,
             LongSupplier nanoTime) {
         this.capacity = capacity;

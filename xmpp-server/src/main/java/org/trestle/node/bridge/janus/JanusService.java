@@ -9,7 +9,7 @@ import org.trestle.node.bridge.call.MediaBackend;
 import org.trestle.node.bridge.janus.process.JanusConfigWriter;
 import org.trestle.node.bridge.janus.process.JanusInstallation;
 import org.trestle.node.bridge.janus.process.JanusSupervisor;
-import org.trestle.node.bridge.link.ServerLink;
+import org.trestle.node.bridge.link.BridgeClusterLink;
 
 /** Assembles the private Janus, its source of TURN credentials and the media backend. Not for use on the event loop. */
 public final class JanusService implements AutoCloseable {
@@ -27,8 +27,8 @@ public final class JanusService implements AutoCloseable {
     private final JanusBackend backend;
     private final JanusSupervisor supervisor;
 
-    public JanusService(Settings settings, ServerLink link, EventLoop loop) throws IOException {
-        RelayCredentials relays = new RelayCredentials(link);
+    public JanusService(Settings settings, BridgeClusterLink link, EventLoop loop) throws IOException {
+        JanusTurnCredentials relays = new JanusTurnCredentials(link);
         String turnUrl = TurnRestEndpoint.listen(loop, relays);
         backend = new JanusBackend(settings.capacity(), settings.fallback(), relays, loop, System::nanoTime);
         supervisor = new JanusSupervisor(

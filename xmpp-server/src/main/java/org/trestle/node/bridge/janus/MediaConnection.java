@@ -17,7 +17,7 @@ final class MediaConnection {
     private final String id = UUID.randomUUID().toString();
     private final JanusParticipant owner;
     private final String name;
-    private final RelayCredentials relays;
+    private final JanusTurnCredentials relays;
     private final CompletionStage<JanusHandle> handle;
 
     /** Completes when Janus has answered the latest request. */

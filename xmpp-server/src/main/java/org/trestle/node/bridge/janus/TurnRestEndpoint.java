@@ -34,15 +34,15 @@ final class TurnRestEndpoint extends ChannelInitializer<Channel> {
     private static final int MAX_CONNECTIONS = 256;
     private static final Duration CONNECTION_TIMEOUT = Duration.ofSeconds(2);
 
-    private final RelayCredentials credentials;
+    private final JanusTurnCredentials credentials;
     private int connections;
 
-    private TurnRestEndpoint(RelayCredentials credentials) {
+    private TurnRestEndpoint(JanusTurnCredentials credentials) {
         this.credentials = credentials;
     }
 
     /** Listens until the event loop stops, and returns the URL. Must not be called on the event loop. */
-    static String listen(EventLoop loop, RelayCredentials credentials) throws IOException {
+    static String listen(EventLoop loop, JanusTurnCredentials credentials) throws IOException {
         ChannelFuture bound = new ServerBootstrap()
                 .group(loop)
                 .channel(NioServerSocketChannel.class)

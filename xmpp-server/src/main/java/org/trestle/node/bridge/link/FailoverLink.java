@@ -30,7 +30,7 @@ import javax.net.ssl.SSLEngine;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.jid.Jid;
@@ -42,7 +42,7 @@ import org.trestle.xmpp.xml.Element;
  * Keeps the bridge connected to two nodes, or to one if only one is configured. It sends over the older connection and
  * receives over both, so the loss of one node loses no stanza. Confined to the bridge's event loop, which must use NIO.
  */
-public final class FailoverLink implements ServerLink, NodeConnection.Events {
+public final class FailoverLink implements BridgeClusterLink, NodeConnection.Events {
     private static final Logger log = LoggerFactory.getLogger(FailoverLink.class);
     private static final int CONNECTIONS = 2;
     private static final Duration TICK = Duration.ofMillis(250);
@@ -62,7 +62,7 @@ public final class FailoverLink implements ServerLink, NodeConnection.Events {
 
     /**
      * @param nodes the component ports, in order of preference
-     * @param fingerprints see {@link NodeTrust}
+     * @param fingerprints see {@link NodeTrustManager}
      * @param resolver runs the name lookups and the TLS setup, which block
      */
     public record Settings(
@@ -71,7 +71,7 @@ public final class FailoverLink implements ServerLink, NodeConnection.Events {
     private final Settings settings;
     private final EventLoop loop;
     private final DomainJid server;
-    private final SequencedOutput output = new SequencedOutput();
+    private final StanzaResendBuffer output = new StanzaResendBuffer();
     private final List<NodeConnection> connections = new ArrayList<>();
     private final Map<String, CompletableFuture<Iq>> requests = new HashMap<>();
 
@@ -176,7 +176,7 @@ public final class FailoverLink implements ServerLink, NodeConnection.Events {
             } else if (connection != sending
                     && connection.isAuthenticated()
                     && connection.silentNanos() > PROBE_AFTER.toNanos()) {
-                connection.write(SequencedOutput.probe());
+                connection.write(StanzaResendBuffer.probe());
             }
         }
         List<NodeAddress> nodes = settings.nodes();
@@ -199,7 +199,7 @@ public final class FailoverLink implements ServerLink, NodeConnection.Events {
                 InetAddress address = InetAddress.getByName(node.host());
                 SSLEngine tls = address.isLoopbackAddress()
                         ? null
-                        : NodeTrust.engine(node, server.domain(), settings.fingerprints());
+                        : NodeTrustManager.engine(node, server.domain(), settings.fingerprints());
                 new Bootstrap()
                         .group(loop)
                         .channel(NioSocketChannel.class)
@@ -216,7 +216,7 @@ public final class FailoverLink implements ServerLink, NodeConnection.Events {
                         .connect(address, node.port())
                         .addListener(result -> {
                             if (!result.isSuccess()) {
-                                connection.close(Failures.describe(result.cause()));
+                                connection.close(FailureCauses.describe(result.cause()));
                             }
                         });
             } catch (UnknownHostException unknown) {

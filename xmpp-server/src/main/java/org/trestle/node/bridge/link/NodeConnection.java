@@ -13,7 +13,7 @@ import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.NodeAddress;
 import org.trestle.xmpp.jid.DomainJid;
 import org.trestle.xmpp.stanza.Stanza;
@@ -181,7 +181,7 @@ final class NodeConnection extends SimpleChannelInboundHandler<ByteBuf> {
     @Override
     public void exceptionCaught(ChannelHandlerContext ignored, Throwable cause) {
         answered |= cause instanceof SSLException || cause.getCause() instanceof SSLException;
-        close(Failures.describe(cause.getCause() instanceof SSLException tls ? tls : cause));
+        close(FailureCauses.describe(cause.getCause() instanceof SSLException tls ? tls : cause));
     }
 
     private static String digest(String text) {

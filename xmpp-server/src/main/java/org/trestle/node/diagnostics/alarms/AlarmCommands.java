@@ -5,33 +5,36 @@ import java.util.Set;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.console.DiagnosedFunction;
 import org.trestle.node.console.DurationText;
-import org.trestle.node.console.Fields;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.Finding.Layer;
-import org.trestle.node.console.Schema;
-import org.trestle.node.console.ServerFunction;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.diagnostics.alarms.AlarmCollector.ReportedAlarm;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.turn.journal.TerminalEscaper;
 
 /** The {@code xmpp alarms} command. */
 public final class AlarmCommands implements Capability {
-    private static final Fields<ReportedAlarm> ALARM = Fields.<ReportedAlarm>of()
-            .with("id", Schema.TEXT, seen -> seen.active().id())
-            .with("type", Schema.TEXT, seen -> seen.active().alarm().type())
-            .with("about", Schema.TEXT, seen -> seen.active().alarm().about())
+    private static final OutputFields<ReportedAlarm> ALARM = OutputFields.<ReportedAlarm>of()
+            .with("id", OutputSchema.TEXT, seen -> seen.active().id())
+            .with("type", OutputSchema.TEXT, seen -> seen.active().alarm().type())
+            .with("about", OutputSchema.TEXT, seen -> seen.active().alarm().about())
             .with(
                     "activeTimeSeconds",
-                    Schema.NUMBER,
+                    OutputSchema.NUMBER,
                     seen -> seen.active().age().toSeconds())
-            .with("failureReason", Schema.TEXT, seen -> seen.active().alarm().reason())
-            .with("words", Schema.TEXT, ReportedAlarm::description)
-            .with("cure", Schema.TEXT, seen -> seen.active().alarm().remedy())
-            .optional("node", Schema.TEXT, seen -> seen.node().isEmpty() ? null : seen.node());
+            .with(
+                    "failureReason",
+                    OutputSchema.TEXT,
+                    seen -> seen.active().alarm().reason())
+            .with("words", OutputSchema.TEXT, ReportedAlarm::description)
+            .with("cure", OutputSchema.TEXT, seen -> seen.active().alarm().remedy())
+            .optional("node", OutputSchema.TEXT, seen -> seen.node().isEmpty() ? null : seen.node());
 
-    private static final Fields<List<ReportedAlarm>> ALARMS =
-            Fields.lines("alarms", ALARM, AlarmCommands::line, "this node sees no active alarms");
+    private static final OutputFields<List<ReportedAlarm>> ALARMS =
+            OutputFields.lines("alarms", ALARM, AlarmCommands::line, "this node sees no active alarms");
 
     /**
      * The types of this node's alarms that are left out of the {@code xmpp doctor} report. That command has its own
@@ -98,12 +101,13 @@ public final class AlarmCommands implements Capability {
             case Alarm.QUORUM_LOST ->
                 new Finding(
                         Layer.CLUSTER,
-                        seen.node().isEmpty() ? Set.of(ServerFunction.LOGINS, ServerFunction.BRIDGES) : Set.of(),
+                        seen.node().isEmpty() ? Set.of(DiagnosedFunction.LOGINS, DiagnosedFunction.BRIDGES) : Set.of(),
                         text,
                         alarm.remedy());
             case Alarm.PEER_MISSING, Alarm.PEER_DOUBLE, Alarm.PEER_DRAINING ->
                 new Finding(Layer.CLUSTER, Set.of(), text, alarm.remedy());
-            case Alarm.BRIDGE_REFUSED -> new Finding(Layer.LOGIN, Set.of(ServerFunction.BRIDGES), text, alarm.remedy());
+            case Alarm.BRIDGE_REFUSED ->
+                new Finding(Layer.LOGIN, Set.of(DiagnosedFunction.BRIDGES), text, alarm.remedy());
             case Alarm.CERTIFICATE_ENDING,
                     Alarm.CERTIFICATE_NAME_MISSING,
                     Alarm.CERTIFICATE_NOT_RENEWED,

@@ -8,10 +8,10 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
+import org.trestle.node.console.DiagnosedFunction;
 import org.trestle.node.console.DurationText;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.Finding.Layer;
-import org.trestle.node.console.ServerFunction;
 import org.trestle.node.sessions.ClusterQuery;
 
 /**
@@ -82,6 +82,6 @@ public final class ClockCheck {
                         + ": TURN credentials expire at the wrong time there",
                 "synchronize all nodes with the same time servers (\"timedatectl\" shows whether a "
                         + "clock is synchronized)",
-                off.abs().compareTo(HARMFUL_OFFSET) < 0 ? Set.of() : Set.of(ServerFunction.MEDIA));
+                off.abs().compareTo(HARMFUL_OFFSET) < 0 ? Set.of() : Set.of(DiagnosedFunction.MEDIA));
     }
 }

@@ -14,9 +14,9 @@ import java.util.EnumSet;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
+import org.trestle.node.console.DiagnosedFunction;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.Finding.Layer;
-import org.trestle.node.console.ServerFunction;
 
 /**
  * Checks that the owner of a data directory can read and write every file in it, which may not be so after root has
@@ -57,7 +57,7 @@ public final class DataDirectoryCheck {
         String others = inaccessible.size() == 1 ? "" : " (and " + (inaccessible.size() - 1) + " more)";
         return new Finding(
                 Layer.MACHINE,
-                EnumSet.allOf(ServerFunction.class),
+                EnumSet.allOf(DiagnosedFunction.class),
                 "the node's user " + owner.getName() + " cannot read and write " + file + others,
                 "type: chown -R " + owner.getName() + " " + data + " && chmod -R u+rwX " + data);
     }

@@ -15,7 +15,7 @@ import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.ErrorCategory;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
@@ -93,7 +93,7 @@ public final class Doctor implements Capability {
                 findings.add(incomplete(part, "the check timed out"));
             } catch (ExecutionException failed) {
                 log.warn("the check of {} failed", part.name(), failed);
-                findings.add(incomplete(part, Failures.describe(Failures.cause(failed))));
+                findings.add(incomplete(part, FailureCauses.describe(FailureCauses.cause(failed))));
             } catch (InterruptedException stopping) {
                 Thread.currentThread().interrupt();
                 findings.add(incomplete(part, "this node is stopping"));

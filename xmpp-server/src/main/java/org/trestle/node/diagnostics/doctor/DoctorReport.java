@@ -10,11 +10,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.node.console.CheckOutcome;
 import org.trestle.node.console.CheckResult;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.DiagnosedFunction;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.Finding.Layer;
-import org.trestle.node.console.Schema;
-import org.trestle.node.console.ServerFunction;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 
 /**
  * The result of {@code xmpp doctor}: which server functions, such as logins and media, are verified, which have failed,
@@ -30,7 +30,7 @@ public record DoctorReport(List<Finding> checks, boolean strict) {
             .thenComparing(finding -> finding.functions().isEmpty())
             .thenComparing(Finding::layer)
             .thenComparing(finding ->
-                    finding.functions().stream().min(Comparator.naturalOrder()).orElse(ServerFunction.MEDIA));
+                    finding.functions().stream().min(Comparator.naturalOrder()).orElse(DiagnosedFunction.MEDIA));
 
     /**
      * The diagnosis of one server function, such as logins.
@@ -38,37 +38,37 @@ public record DoctorReport(List<Finding> checks, boolean strict) {
      * @param because the check that decides the outcome; null if the function is not in use
      */
     private record Answer(
-            ServerFunction function,
+            DiagnosedFunction function,
             CheckOutcome outcome,
             @Nullable Finding because) {}
 
-    private static final Fields<Answer> ANSWER = Fields.<Answer>of()
-            .with("question", Schema.TEXT, answer -> answer.function().jsonName())
-            .with("works", Schema.FLAG, answer -> answer.outcome() == CheckOutcome.VERIFIED)
-            .with("result", Schema.TEXT, answer -> answer.outcome().jsonName())
+    private static final OutputFields<Answer> ANSWER = OutputFields.<Answer>of()
+            .with("question", OutputSchema.TEXT, answer -> answer.function().jsonName())
+            .with("works", OutputSchema.FLAG, answer -> answer.outcome() == CheckOutcome.VERIFIED)
+            .with("result", OutputSchema.TEXT, answer -> answer.outcome().jsonName())
             .optional(
                     "because",
                     Finding.FIELDS,
                     answer -> answer.outcome() == CheckOutcome.VERIFIED ? null : answer.because());
 
-    public static final Fields<DoctorReport> FIELDS = Fields.<DoctorReport>of()
-            .with("success", Schema.FLAG, report -> report.outcome() == CheckOutcome.VERIFIED)
-            .with("cause", Schema.TEXT, DoctorReport::headline)
-            .with("answers", Schema.list(ANSWER), DoctorReport::answers)
-            .with("findings", Schema.list(Finding.FIELDS), report -> report.with(CheckOutcome.FAILED))
+    public static final OutputFields<DoctorReport> FIELDS = OutputFields.<DoctorReport>of()
+            .with("success", OutputSchema.FLAG, report -> report.outcome() == CheckOutcome.VERIFIED)
+            .with("cause", OutputSchema.TEXT, DoctorReport::headline)
+            .with("answers", OutputSchema.list(ANSWER), DoctorReport::answers)
+            .with("findings", OutputSchema.list(Finding.FIELDS), report -> report.with(CheckOutcome.FAILED))
             .with(
                     "unknown",
-                    Schema.list(Schema.TEXT),
+                    OutputSchema.list(OutputSchema.TEXT),
                     report -> report.with(CheckOutcome.NOT_VERIFIED).stream()
                             .map(Finding::description)
                             .toList())
-            .with("result", Schema.TEXT, report -> report.outcome().jsonName())
-            .with("checks", Schema.list(Finding.FIELDS), DoctorReport::checks)
+            .with("result", OutputSchema.TEXT, report -> report.outcome().jsonName())
+            .with("checks", OutputSchema.list(Finding.FIELDS), DoctorReport::checks)
             .withText(DoctorReport::text)
             .exit(DoctorReport::exitCode);
 
     public DoctorReport {
-        Set<ServerFunction> refused = checks.stream()
+        Set<DiagnosedFunction> refused = checks.stream()
                 .filter(finding -> finding.layer() == Layer.LOGIN)
                 .flatMap(finding -> finding.stops().stream())
                 .collect(Collectors.toSet());
@@ -84,7 +84,7 @@ public record DoctorReport(List<Finding> checks, boolean strict) {
      * lack of evidence must not count as success. Call bridges are optional and get no such finding.
      */
     private static Stream<Finding> uncovered(List<Finding> checks) {
-        return Stream.of(ServerFunction.LOGINS, ServerFunction.MEDIA)
+        return Stream.of(DiagnosedFunction.LOGINS, DiagnosedFunction.MEDIA)
                 .filter(function ->
                         checks.stream().noneMatch(check -> check.functions().contains(function)))
                 .map(function -> Finding.notVerified(
@@ -100,8 +100,8 @@ public record DoctorReport(List<Finding> checks, boolean strict) {
      *
      * @param refused the server functions that fail because credentials are refused
      */
-    private static Finding explaining(Finding finding, Set<ServerFunction> refused) {
-        Set<ServerFunction> explained =
+    private static Finding explaining(Finding finding, Set<DiagnosedFunction> refused) {
+        Set<DiagnosedFunction> explained =
                 finding.mayStop().stream().filter(refused::contains).collect(Collectors.toSet());
         return explained.isEmpty()
                 ? finding
@@ -133,7 +133,7 @@ public record DoctorReport(List<Finding> checks, boolean strict) {
      * function that no check covers is not verified.
      */
     private List<Answer> answers() {
-        return Stream.of(ServerFunction.values())
+        return Stream.of(DiagnosedFunction.values())
                 .map(function -> checks.stream()
                         .filter(check -> check.functions().contains(function))
                         .findFirst()

@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.trestle.node.console.DiagnosedFunction;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.Finding.Layer;
-import org.trestle.node.console.ServerFunction;
 
 /**
  * The host resources that a node depends on.
@@ -76,7 +76,7 @@ public record HostResources(Path data, long free, long open, long maxDescriptors
         boolean full = free < MIN_FREE_BYTES;
         return new Finding(
                 Layer.MACHINE,
-                full ? EnumSet.allOf(ServerFunction.class) : EnumSet.noneOf(ServerFunction.class),
+                full ? EnumSet.allOf(DiagnosedFunction.class) : EnumSet.noneOf(DiagnosedFunction.class),
                 "the disk of " + data + " is " + (full ? "full" : "nearly full") + ": " + (free >> 20)
                         + " MiB are free, and a node stops below " + (MIN_FREE_BYTES >> 20),
                 "free some space on it: \"df -h " + data + "\" names the disk");
@@ -89,7 +89,7 @@ public record HostResources(Path data, long free, long open, long maxDescriptors
         }
         return new Finding(
                 Layer.MACHINE,
-                EnumSet.allOf(ServerFunction.class),
+                EnumSet.allOf(DiagnosedFunction.class),
                 "this node has " + open + " of " + maxDescriptors
                         + " file descriptors in use, and cannot accept connections when they run out",
                 "raise the limit (\"ulimit -n 65536\" before the start, or LimitNOFILE=65536 in the "

@@ -76,7 +76,7 @@ record EpochEntry(
                 Long.toString(epoch),
                 JournalEntry.text(from),
                 JournalEntry.text(to),
-                reason == null ? "" : EndReason.of(reason).id());
+                reason == null ? "" : TermOrEpochEndReason.of(reason).id());
     }
 
     static EpochEntry of(List<String> row) {
@@ -87,6 +87,6 @@ record EpochEntry(
                 Long.parseLong(row.get(3)),
                 JournalEntry.moment(row.get(4)),
                 to,
-                to == null ? null : EndReason.ending(row.get(6)));
+                to == null ? null : TermOrEpochEndReason.ending(row.get(6)));
     }
 }

@@ -23,7 +23,7 @@ import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.disk.DurableFiles;
 import org.trestle.cluster.time.Timers;
 import org.trestle.node.sessions.ClusterQuery;
-import org.trestle.node.sessions.TextRows;
+import org.trestle.node.sessions.RpcRowCodec;
 
 /**
  * Keeps this node's journal of cluster events in a file, and merges the journals of the other nodes on request.
@@ -108,7 +108,7 @@ public final class Journal implements AutoCloseable {
                 return;
             }
             Instant last = Files.getLastModifiedTime(file).toInstant();
-            store.add(TextRows.decode(Files.readAllBytes(file)));
+            store.add(RpcRowCodec.decode(Files.readAllBytes(file)));
             String self = cluster.self().value();
             for (JournalEntry entry : store.all()) {
                 if (entry instanceof EpochEntry run && run.node().equals(self) && run.to() == null) {
@@ -141,7 +141,7 @@ public final class Journal implements AutoCloseable {
 
     private void write() {
         try {
-            DurableFiles.write(file, TextRows.encode(store.rows()));
+            DurableFiles.write(file, RpcRowCodec.encode(store.rows()));
             writeFailed = false;
             writes.succeeded();
         } catch (IOException unwritable) {

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
  * An event in the cluster. Several nodes observe the same event, each with different details, and their entries are
  * merged.
  */
-sealed interface JournalEntry permits TermEntry, EpochEntry, BridgeMove {
+sealed interface JournalEntry permits TermEntry, EpochEntry, BridgeFailoverEntry {
     /** Identifies the event. The key is the same on all nodes. */
     String key();
 
@@ -27,7 +27,7 @@ sealed interface JournalEntry permits TermEntry, EpochEntry, BridgeMove {
         return switch (row.get(0)) {
             case TermEntry.KIND -> TermEntry.of(row);
             case EpochEntry.KIND -> EpochEntry.of(row);
-            case BridgeMove.KIND -> BridgeMove.of(row);
+            case BridgeFailoverEntry.KIND -> BridgeFailoverEntry.of(row);
             default -> null;
         };
     }

@@ -7,9 +7,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.Attachment;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterListener;
+import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.Election;
 import org.trestle.cluster.api.NodeDownReason;
@@ -36,7 +36,10 @@ final class JournalRecorder implements ClusterListener, Directory.Listener {
      * @param lost whether the call bridge was disconnected because its node went down
      */
     private record BridgeLocation(
-            Attachment connection, String node, @Nullable Instant gone, boolean lost) {}
+            ComponentConnectionEntry connection,
+            String node,
+            @Nullable Instant gone,
+            boolean lost) {}
 
     JournalRecorder(Cluster cluster, Function<NodeId, String> names, Timers timers, Consumer<JournalEntry> journal) {
         this.cluster = cluster;
@@ -56,7 +59,7 @@ final class JournalRecorder implements ClusterListener, Directory.Listener {
                 election.at(),
                 before == null ? null : names.apply(before),
                 election.gap(),
-                stepDownReason == null ? null : EndReason.of(stepDownReason)));
+                stepDownReason == null ? null : TermOrEpochEndReason.of(stepDownReason)));
     }
 
     @Override
@@ -104,17 +107,17 @@ final class JournalRecorder implements ClusterListener, Directory.Listener {
     }
 
     @Override
-    public void attached(Attachment attachment) {
+    public void attached(ComponentConnectionEntry attachment) {
         updateLocation(attachment.domain(), false);
     }
 
     @Override
-    public void detached(Attachment attachment, Directory.Cause cause) {
+    public void detached(ComponentConnectionEntry attachment, Directory.Cause cause) {
         updateLocation(attachment.domain(), cause == Directory.Cause.NODE_LOST);
     }
 
     private void updateLocation(String jid, boolean lost) {
-        Attachment now = cluster.directory().active(jid);
+        ComponentConnectionEntry now = cluster.directory().active(jid);
         BridgeLocation before = locations.get(jid);
         if (now == null) {
             if (before != null && before.gone() == null) {
@@ -138,7 +141,7 @@ final class JournalRecorder implements ClusterListener, Directory.Listener {
         }
         Instant now = timers.now();
         Instant gone = before.gone();
-        journal.accept(new BridgeMove(
+        journal.accept(new BridgeFailoverEntry(
                 jid,
                 before.connection().index() + ">"
                         + (after == null ? "" : after.connection().index()),

@@ -7,37 +7,37 @@ import java.util.List;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.node.console.DurationText;
-import org.trestle.node.console.Fields;
-import org.trestle.node.console.Schema;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.diagnostics.journal.Timeline.Event;
 import org.trestle.node.diagnostics.journal.Timeline.TermSummary;
 import org.trestle.turn.journal.TerminalEscaper;
 
 /** Formats the journal as text and JSON. */
 final class JournalReport {
-    private static final Fields<Event> EVENT = Fields.<Event>of()
-            .with("at", Schema.TEXT, Event::at)
-            .with("what", Schema.TEXT, Event::type)
-            .with("about", Schema.TEXT, Event::about)
-            .optional("why", Schema.TEXT, event -> word(event.reason()))
-            .optional("from", Schema.TEXT, Event::from)
-            .optional("to", Schema.TEXT, Event::to)
-            .optional("awayMillis", Schema.NUMBER, event -> millis(event.outage()))
-            .with("words", Schema.TEXT, JournalReport::describe);
+    private static final OutputFields<Event> EVENT = OutputFields.<Event>of()
+            .with("at", OutputSchema.TEXT, Event::at)
+            .with("what", OutputSchema.TEXT, Event::type)
+            .with("about", OutputSchema.TEXT, Event::about)
+            .optional("why", OutputSchema.TEXT, event -> word(event.reason()))
+            .optional("from", OutputSchema.TEXT, Event::from)
+            .optional("to", OutputSchema.TEXT, Event::to)
+            .optional("awayMillis", OutputSchema.NUMBER, event -> millis(event.outage()))
+            .with("words", OutputSchema.TEXT, JournalReport::describe);
 
-    private static final Fields<TermSummary> TERM = Fields.<TermSummary>of()
-            .with("term", Schema.NUMBER, summary -> summary.term().term())
-            .with("leader", Schema.TEXT, summary -> summary.term().name())
-            .with("from", Schema.TEXT, summary -> summary.term().at())
-            .optional("to", Schema.TEXT, TermSummary::to)
-            .optional("ended", Schema.TEXT, summary -> word(summary.reason()))
+    private static final OutputFields<TermSummary> TERM = OutputFields.<TermSummary>of()
+            .with("term", OutputSchema.NUMBER, summary -> summary.term().term())
+            .with("leader", OutputSchema.TEXT, summary -> summary.term().name())
+            .with("from", OutputSchema.TEXT, summary -> summary.term().at())
+            .optional("to", OutputSchema.TEXT, TermSummary::to)
+            .optional("ended", OutputSchema.TEXT, summary -> word(summary.reason()))
             .optional(
                     "endedWords",
-                    Schema.TEXT,
+                    OutputSchema.TEXT,
                     summary ->
                             summary.reason() == null ? null : summary.reason().description())
-            .optional("leaderlessMillis", Schema.NUMBER, summary -> millis(summary.gap()))
-            .with("events", Schema.list(EVENT), TermSummary::events);
+            .optional("leaderlessMillis", OutputSchema.NUMBER, summary -> millis(summary.gap()))
+            .with("events", OutputSchema.list(EVENT), TermSummary::events);
 
     /**
      * The history of the cluster.
@@ -47,21 +47,21 @@ final class JournalReport {
      */
     record History(List<TermSummary> chapters, boolean leads, List<String> silent) {}
 
-    static final Fields<History> HISTORY = Fields.<History>of()
-            .with("terms", Schema.list(TERM), History::chapters)
-            .with("leads", Schema.FLAG, History::leads)
-            .with("silent", Schema.list(Schema.TEXT), History::silent)
+    static final OutputFields<History> HISTORY = OutputFields.<History>of()
+            .with("terms", OutputSchema.list(TERM), History::chapters)
+            .with("leads", OutputSchema.FLAG, History::leads)
+            .with("silent", OutputSchema.list(OutputSchema.TEXT), History::silent)
             .withText(JournalReport::text);
 
-    private static final Fields<TermEntry> ELECTION = Fields.<TermEntry>of()
-            .with("at", Schema.TEXT, TermEntry::at)
-            .with("term", Schema.NUMBER, TermEntry::term)
-            .with("leader", Schema.TEXT, TermEntry::name)
-            .optional("before", Schema.TEXT, TermEntry::before)
-            .optional("silentMillis", Schema.NUMBER, term -> millis(silence(term)));
+    private static final OutputFields<TermEntry> ELECTION = OutputFields.<TermEntry>of()
+            .with("at", OutputSchema.TEXT, TermEntry::at)
+            .with("term", OutputSchema.NUMBER, TermEntry::term)
+            .with("leader", OutputSchema.TEXT, TermEntry::name)
+            .optional("before", OutputSchema.TEXT, TermEntry::before)
+            .optional("silentMillis", OutputSchema.NUMBER, term -> millis(silence(term)));
 
-    static final Fields<List<TermEntry>> ELECTIONS =
-            Fields.lines("elections", ELECTION, JournalReport::line, "no leader has been elected yet");
+    static final OutputFields<List<TermEntry>> ELECTIONS =
+            OutputFields.lines("elections", ELECTION, JournalReport::line, "no leader has been elected yet");
 
     private JournalReport() {}
 
@@ -76,7 +76,7 @@ final class JournalReport {
                 + (silence == null ? "" : ", which had been silent for " + silence.toMillis() + " ms");
     }
 
-    private static @Nullable String word(@Nullable EndReason reason) {
+    private static @Nullable String word(@Nullable TermOrEpochEndReason reason) {
         return reason == null ? null : reason.id();
     }
 

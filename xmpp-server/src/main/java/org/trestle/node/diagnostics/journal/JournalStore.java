@@ -36,7 +36,7 @@ final class JournalStore {
             if (before == null) {
                 limit(TermEntry.class, MAX_ENTRIES);
                 limit(EpochEntry.class, MAX_ENTRIES);
-                limit(BridgeMove.class, MAX_MOVES);
+                limit(BridgeFailoverEntry.class, MAX_MOVES);
             }
             return true;
         }

@@ -20,7 +20,7 @@ record TermEntry(
         Instant at,
         @Nullable String before,
         @Nullable Duration gap,
-        @Nullable EndReason stepDownReason)
+        @Nullable TermOrEpochEndReason stepDownReason)
         implements JournalEntry {
     static final String KIND = "term";
 
@@ -89,6 +89,6 @@ record TermEntry(
                 Instant.parse(row.get(4)),
                 JournalEntry.name(row.get(5)),
                 JournalEntry.millis(row.get(6)),
-                EndReason.read(row.get(7)));
+                TermOrEpochEndReason.read(row.get(7)));
     }
 }

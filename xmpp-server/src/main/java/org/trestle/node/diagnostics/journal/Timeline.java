@@ -23,7 +23,7 @@ final class Timeline {
 
     private final List<TermEntry> terms;
     private final List<EpochEntry> runs;
-    private final List<BridgeMove> moves;
+    private final List<BridgeFailoverEntry> moves;
 
     /**
      * One Raft term with its events.
@@ -35,7 +35,7 @@ final class Timeline {
     record TermSummary(
             TermEntry term,
             @Nullable Instant to,
-            @Nullable EndReason reason,
+            @Nullable TermOrEpochEndReason reason,
             @Nullable Duration gap,
             List<Event> events) {}
 
@@ -52,7 +52,7 @@ final class Timeline {
             Instant at,
             String type,
             String about,
-            @Nullable EndReason reason,
+            @Nullable TermOrEpochEndReason reason,
             @Nullable String from,
             @Nullable String to,
             @Nullable Duration outage) {}
@@ -63,7 +63,7 @@ final class Timeline {
         runs = mergeEpochs(of(EpochEntry.class, entries)
                 .sorted(Comparator.comparing(EpochEntry::epoch))
                 .toList());
-        moves = of(BridgeMove.class, entries).toList();
+        moves = of(BridgeFailoverEntry.class, entries).toList();
     }
 
     /**
@@ -127,9 +127,11 @@ final class Timeline {
         if (gap == null && to != null) {
             gap = Duration.between(to, next.at());
         }
-        EndReason reason = run != null && run.reason() != null
-                ? EndReason.of(run.reason())
-                : next.stepDownReason() != null ? next.stepDownReason() : next.gap() == null ? null : EndReason.LATE;
+        TermOrEpochEndReason reason = run != null && run.reason() != null
+                ? TermOrEpochEndReason.of(run.reason())
+                : next.stepDownReason() != null
+                        ? next.stepDownReason()
+                        : next.gap() == null ? null : TermOrEpochEndReason.LATE;
         // Omit the loss of the leader's node from the term's events, because it is already reported as the reason why
         // the term ended.
         String name = term.name();
@@ -188,10 +190,11 @@ final class Timeline {
                         gone == null || gone.isAfter(from) ? null : Duration.between(gone, from)));
             }
             if (to != null && run.reason() != null) {
-                events.add(new Event(to, "node-lost", run.name(), EndReason.of(run.reason()), null, null, null));
+                events.add(new Event(
+                        to, "node-lost", run.name(), TermOrEpochEndReason.of(run.reason()), null, null, null));
             }
         }
-        for (BridgeMove move : moves) {
+        for (BridgeFailoverEntry move : moves) {
             if (move.to() != null || moves.stream().noneMatch(other -> other.follows(move))) {
                 events.add(new Event(
                         move.at(),

@@ -11,31 +11,31 @@ import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.trestle.node.console.DurationText;
-import org.trestle.node.console.Fields;
-import org.trestle.node.console.Schema;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.diagnostics.monitoring.ActivityMonitor.NodeLoad;
 import org.trestle.node.diagnostics.monitoring.BridgeLocations.Location;
 import org.trestle.turn.journal.TerminalEscaper;
 
 /** Formats load, activity and log lines as text and JSON. */
 final class ActivityReport {
-    private static final Fields<NodeLoad> NODE = Fields.<NodeLoad>of()
-            .with("node", Schema.TEXT, NodeLoad::node)
-            .with("answers", Schema.FLAG, NodeLoad::answers)
-            .optional("at", Schema.TEXT, of(LoadSnapshot::at))
-            .optional("people", Schema.NUMBER, of(LoadSnapshot::sessions))
-            .optional("guests", Schema.NUMBER, of(LoadSnapshot::guests))
-            .optional("relaysUdp", Schema.NUMBER, of(LoadSnapshot::udp))
-            .optional("relaysTcp", Schema.NUMBER, of(LoadSnapshot::tcp))
-            .optional("relaysTls", Schema.NUMBER, of(LoadSnapshot::tls))
-            .optional("bytesRelayed", Schema.NUMBER, of(LoadSnapshot::bytes))
-            .optional("refused", Schema.map(Schema.NUMBER), of(LoadSnapshot::refused))
-            .optional("delayMicros", Schema.NUMBER, ActivityReport::micros);
+    private static final OutputFields<NodeLoad> NODE = OutputFields.<NodeLoad>of()
+            .with("node", OutputSchema.TEXT, NodeLoad::node)
+            .with("answers", OutputSchema.FLAG, NodeLoad::answers)
+            .optional("at", OutputSchema.TEXT, of(LoadSnapshot::at))
+            .optional("people", OutputSchema.NUMBER, of(LoadSnapshot::sessions))
+            .optional("guests", OutputSchema.NUMBER, of(LoadSnapshot::guests))
+            .optional("relaysUdp", OutputSchema.NUMBER, of(LoadSnapshot::udp))
+            .optional("relaysTcp", OutputSchema.NUMBER, of(LoadSnapshot::tcp))
+            .optional("relaysTls", OutputSchema.NUMBER, of(LoadSnapshot::tls))
+            .optional("bytesRelayed", OutputSchema.NUMBER, of(LoadSnapshot::bytes))
+            .optional("refused", OutputSchema.map(OutputSchema.NUMBER), of(LoadSnapshot::refused))
+            .optional("delayMicros", OutputSchema.NUMBER, ActivityReport::micros);
 
-    private static final Fields<Location> PLACE = Fields.<Location>of()
-            .with("callbridge", Schema.TEXT, Location::callBridge)
-            .with("jid", Schema.TEXT, Location::jid)
-            .with("nodes", Schema.list(Schema.TEXT), Location::nodes);
+    private static final OutputFields<Location> PLACE = OutputFields.<Location>of()
+            .with("callbridge", OutputSchema.TEXT, Location::callBridge)
+            .with("jid", OutputSchema.TEXT, Location::jid)
+            .with("nodes", OutputSchema.list(OutputSchema.TEXT), Location::nodes);
 
     /**
      * The load of all nodes, and the locations of the call bridges.
@@ -44,36 +44,36 @@ final class ActivityReport {
      */
     record Loads(List<NodeLoad> nodes, List<Location> locations, int users) {}
 
-    static final Fields<Loads> LOAD = Fields.<Loads>of()
-            .with("nodes", Schema.list(NODE), Loads::nodes)
-            .with("callbridges", Schema.list(PLACE), Loads::locations)
-            .with("users", Schema.NUMBER, Loads::users)
+    static final OutputFields<Loads> LOAD = OutputFields.<Loads>of()
+            .with("nodes", OutputSchema.list(NODE), Loads::nodes)
+            .with("callbridges", OutputSchema.list(PLACE), Loads::locations)
+            .with("users", OutputSchema.NUMBER, Loads::users)
             .withText(loads -> loads.nodes().stream().map(ActivityReport::line).collect(Collectors.joining())
                     + loads.locations().stream().map(ActivityReport::line).collect(Collectors.joining()));
 
-    static final Fields<ActivityRange> RATES = Fields.<ActivityRange>of()
-            .with("secondsEach", Schema.NUMBER, range -> range.interval().toSeconds())
+    static final OutputFields<ActivityRange> RATES = OutputFields.<ActivityRange>of()
+            .with("secondsEach", OutputSchema.NUMBER, range -> range.interval().toSeconds())
             .optional(
                     "since",
-                    Schema.TEXT,
+                    OutputSchema.TEXT,
                     range -> range.samples().isEmpty()
                             ? null
                             : Instant.ofEpochSecond(
                                     range.samples().get(0).slot() * ActivityHistory.INTERVAL.toSeconds()))
-            .with("stanzas", Schema.list(Schema.NUMBER), each(ActivitySample::stanzas))
-            .with("logins", Schema.list(Schema.NUMBER), each(ActivitySample::logins))
-            .with("bytesRelayed", Schema.list(Schema.NUMBER), each(ActivitySample::bytes))
-            .with("refusals", Schema.list(Schema.NUMBER), each(ActivitySample::refusals))
+            .with("stanzas", OutputSchema.list(OutputSchema.NUMBER), each(ActivitySample::stanzas))
+            .with("logins", OutputSchema.list(OutputSchema.NUMBER), each(ActivitySample::logins))
+            .with("bytesRelayed", OutputSchema.list(OutputSchema.NUMBER), each(ActivitySample::bytes))
+            .with("refusals", OutputSchema.list(OutputSchema.NUMBER), each(ActivitySample::refusals))
             .withText(ActivityReport::sums);
 
-    private static final Fields<RecentLogLine> LINE = Fields.<RecentLogLine>of()
-            .with("at", Schema.TEXT, RecentLogLine::at)
-            .with("node", Schema.TEXT, RecentLogLine::node)
-            .with("level", Schema.TEXT, RecentLogLine::level)
-            .with("source", Schema.TEXT, RecentLogLine::source)
-            .with("message", Schema.TEXT, RecentLogLine::message);
+    private static final OutputFields<RecentLogLine> LINE = OutputFields.<RecentLogLine>of()
+            .with("at", OutputSchema.TEXT, RecentLogLine::at)
+            .with("node", OutputSchema.TEXT, RecentLogLine::node)
+            .with("level", OutputSchema.TEXT, RecentLogLine::level)
+            .with("source", OutputSchema.TEXT, RecentLogLine::source)
+            .with("message", OutputSchema.TEXT, RecentLogLine::message);
 
-    static final Fields<List<RecentLogLine>> LOG = Fields.lines(
+    static final OutputFields<List<RecentLogLine>> LOG = OutputFields.lines(
             "lines",
             LINE,
             line -> line.at() + "  " + line.node() + "  " + line.level() + "  " + line.source() + "  "
@@ -82,14 +82,14 @@ final class ActivityReport {
 
     private ActivityReport() {}
 
-    private static <V> Fields.Getter<NodeLoad, V> of(Function<LoadSnapshot, V> part) {
+    private static <V> OutputFields.Getter<NodeLoad, V> of(Function<LoadSnapshot, V> part) {
         return node -> {
             @Nullable LoadSnapshot load = node.load();
             return load == null ? null : part.apply(load);
         };
     }
 
-    private static Fields.Getter<ActivityRange, Collection<? extends Number>> each(
+    private static OutputFields.Getter<ActivityRange, Collection<? extends Number>> each(
             ToLongFunction<ActivitySample> part) {
         return range -> range.samples().stream().mapToLong(part).boxed().toList();
     }

@@ -4,9 +4,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
-import org.trestle.cluster.api.Attachment;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
+import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.node.settings.SharedSettings;
 
@@ -31,7 +31,7 @@ public record BridgeLocations(Cluster cluster, CallBridges callBridges, SharedSe
             for (String domain : domains) {
                 String jid = bridge.name() + "." + domain;
                 List<String> nodes = cluster.directory().attachments(jid).stream()
-                        .map(Attachment::node)
+                        .map(ComponentConnectionEntry::node)
                         .map(this::name)
                         .toList();
                 if (!nodes.isEmpty() || domain.equals(domains.get(0))) {

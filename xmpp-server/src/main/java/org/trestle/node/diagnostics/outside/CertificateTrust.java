@@ -11,7 +11,7 @@ import java.util.List;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509TrustManager;
 import org.jspecify.annotations.Nullable;
-import org.trestle.net.HostNames;
+import org.trestle.net.SubjectAltNames;
 import org.trestle.node.diagnostics.outside.OutsideCheck.Subject;
 
 /** Judges a server's certificate as a browser or an XMPP client does. Thread-safe. */
@@ -40,8 +40,8 @@ public final class CertificateTrust {
         if (!isTrusted && isSelfSigned(leaf)) {
             objections.add("is self-signed");
         }
-        if (!HostNames.covers(leaf, name)) {
-            objections.add("is for " + String.join(", ", HostNames.of(leaf)) + ", not for " + name);
+        if (!SubjectAltNames.covers(leaf, name)) {
+            objections.add("is for " + String.join(", ", SubjectAltNames.of(leaf)) + ", not for " + name);
         }
         Instant end = leaf.getNotAfter().toInstant();
         if (end.isBefore(Instant.now())) {

@@ -6,7 +6,7 @@ import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import org.trestle.net.HostNames;
+import org.trestle.net.SubjectAltNames;
 import org.trestle.node.diagnostics.outside.OutsideCheck.Subject;
 import org.trestle.xmpp.xml.XmlWriter;
 
@@ -26,7 +26,7 @@ final class ClientPortCheck {
                 + " xmlns:stream='http://etherx.jabber.org/streams' version='1.0'" + XmlWriter.attribute("to", domain)
                 + ">";
         List<OutsideCheck> checks = new ArrayList<>();
-        try (InspectedConnection connection = new InspectedConnection(TIMEOUT)) {
+        try (ProbeTlsConnection connection = new ProbeTlsConnection(TIMEOUT)) {
             try {
                 connection.connect(target);
             } catch (IOException unreachable) {
@@ -34,7 +34,7 @@ final class ClientPortCheck {
                         Subject.CLIENT_PORT,
                         host,
                         port,
-                        name + " is not reachable from outside: " + InspectedConnection.reason(unreachable),
+                        name + " is not reachable from outside: " + ProbeTlsConnection.reason(unreachable),
                         "allow incoming TCP to port " + port + " in the firewall and forward it to the node; a node "
                                 + "also refuses connections while it is draining or has no quorum"));
             }
@@ -43,7 +43,8 @@ final class ClientPortCheck {
                 String reply = connection.exchange("<starttls xmlns='urn:ietf:params:xml:ns:xmpp-tls'/>", ">");
                 require(reply, "<proceed", "it refuses STARTTLS");
             }
-            checks.add(trust.check(connection.startTls(HostNames.ascii(domain), "xmpp-client"), domain, host, port));
+            checks.add(
+                    trust.check(connection.startTls(SubjectAltNames.ascii(domain), "xmpp-client"), domain, host, port));
             require(connection.exchange(header, END_OF_FEATURES), "<mechanism", "it offers no way to log in");
             checks.add(0, OutsideCheck.verified(Subject.CLIENT_PORT, host, port, name + " offers logins to " + domain));
         } catch (IOException broken) {
@@ -54,7 +55,7 @@ final class ClientPortCheck {
                             host,
                             port,
                             name + " does not serve XMPP clients of " + domain + ": "
-                                    + InspectedConnection.reason(broken),
+                                    + ProbeTlsConnection.reason(broken),
                             "check the DNS record and the port forwarding; \"dns expected --public\" prints the "
                                     + "records"));
         }

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.function.Function;
 import java.util.zip.DeflaterOutputStream;
 import java.util.zip.InflaterInputStream;
-import org.trestle.node.sessions.TextRows;
+import org.trestle.node.sessions.RpcRowCodec;
 import org.trestle.node.shell.ConsoleException;
 
 /**
@@ -26,7 +26,7 @@ final class CopyableTextCodec {
     static String encode(String prefix, List<List<String>> rows) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         try (OutputStream out = new DeflaterOutputStream(bytes)) {
-            out.write(TextRows.encode(rows));
+            out.write(RpcRowCodec.encode(rows));
         } catch (IOException inMemory) {
             throw new UncheckedIOException(inMemory);
         }
@@ -51,7 +51,7 @@ final class CopyableTextCodec {
             if (decoded.length > MAX_DECODED_BYTES) {
                 throw new ConsoleException("the " + what + " is larger than " + (MAX_DECODED_BYTES >> 10) + " KiB");
             }
-            return parser.apply(TextRows.decode(decoded));
+            return parser.apply(RpcRowCodec.decode(decoded));
         } catch (IOException | UncheckedIOException | IllegalArgumentException | IndexOutOfBoundsException damaged) {
             throw new ConsoleException("the " + what + " is incomplete or damaged; copy all of it again", damaged);
         }

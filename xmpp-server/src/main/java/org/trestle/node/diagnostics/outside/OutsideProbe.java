@@ -23,7 +23,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.trestle.net.HostNames;
+import org.trestle.net.SubjectAltNames;
 import org.trestle.node.console.CheckOutcome;
 import org.trestle.node.diagnostics.outside.OutsideCheck.Subject;
 import org.trestle.node.dns.DnsResolver;
@@ -87,7 +87,7 @@ public final class OutsideProbe {
     }
 
     private List<OutsideCheck> clients(String domain) {
-        String ascii = HostNames.ascii(domain);
+        String ascii = SubjectAltNames.ascii(domain);
         SrvTargets startTls = srv("_xmpp-client._tcp." + ascii);
         SrvTargets directTls = srv("_xmpps-client._tcp." + ascii);
         List<OutsideCheck> checks = new ArrayList<>();
@@ -168,12 +168,12 @@ public final class OutsideProbe {
     }
 
     private List<OutsideCheck> joinName(String joinName) {
-        String host = JoinNameCheck.host(joinName);
+        String host = JoinPageHostCheck.host(joinName);
         List<InetAddress> addresses = addresses(host);
         if (addresses.isEmpty()) {
-            return List.of(JoinNameCheck.unresolved(joinName));
+            return List.of(JoinPageHostCheck.unresolved(joinName));
         }
-        JoinNameCheck check = new JoinNameCheck(
+        JoinPageHostCheck check = new JoinPageHostCheck(
                 ticket.nodes().stream().map(ProbeTicket.NodeEndpoints::identity).collect(Collectors.toSet()),
                 trust,
                 TIMEOUT);
@@ -182,7 +182,7 @@ public final class OutsideProbe {
                 return List.of(privateRecord(Subject.JOIN_NAME, host, address));
             }
             if (!hasRoute(address)) {
-                return List.of(noRoute(Subject.JOIN_NAME, address, JoinNameCheck.port(joinName)));
+                return List.of(noRoute(Subject.JOIN_NAME, address, JoinPageHostCheck.port(joinName)));
             }
             // Turn "not verified" into a failure for an address that does not answer. This probe runs outside the
             // firewall, so guests cannot reach that address either.
@@ -198,7 +198,7 @@ public final class OutsideProbe {
     /** Tests the relays that DNS publishes, or else the default TURN port of the XMPP servers. */
     private List<OutsideCheck> publishedRelays(String domain) {
         Set<InetSocketAddress> relays = new LinkedHashSet<>();
-        srv("_turn._udp." + HostNames.ascii(domain))
+        srv("_turn._udp." + SubjectAltNames.ascii(domain))
                 .all()
                 .forEach(target -> target.addresses()
                         .forEach(address -> relays.add(new InetSocketAddress(address, target.port()))));
@@ -264,7 +264,7 @@ public final class OutsideProbe {
                     "from outside, the relay's name " + name + " does not resolve to " + relay.host(),
                     "publish that address in the public zone, or choose another name with \"turn name <name>\""));
         }
-        try (InspectedConnection connection = new InspectedConnection(TIMEOUT)) {
+        try (ProbeTlsConnection connection = new ProbeTlsConnection(TIMEOUT)) {
             connection.connect(target);
             return List.of(trust.check(connection.startTls(name, "stun.turn"), name, name, target.getPort()));
         } catch (IOException broken) {
@@ -272,8 +272,7 @@ public final class OutsideProbe {
                     Subject.CERTIFICATE,
                     name,
                     target.getPort(),
-                    "the certificate of the relay " + name + " could not be read: "
-                            + InspectedConnection.reason(broken),
+                    "the certificate of the relay " + name + " could not be read: " + ProbeTlsConnection.reason(broken),
                     "run the probe again"));
         }
     }

@@ -13,14 +13,14 @@ import java.util.Set;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
-import org.trestle.net.HostNames;
+import org.trestle.net.SubjectAltNames;
 import org.trestle.node.config.HostName;
 import org.trestle.node.console.CheckOutcome;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
 import org.trestle.node.diagnostics.outside.OutsideCheck.Subject;
 import org.trestle.node.dns.DnsResolver;
 import org.trestle.node.pki.Certificates;
@@ -52,23 +52,23 @@ public final class OutsideProbeCommand {
             String note,
             @Nullable String command) {}
 
-    private static final Fields<OutsideCheck> CHECK = Fields.<OutsideCheck>of()
+    private static final OutputFields<OutsideCheck> CHECK = OutputFields.<OutsideCheck>of()
             .with(
                     "subject",
-                    Schema.TEXT,
+                    OutputSchema.TEXT,
                     check -> check.subject().name().toLowerCase(Locale.ROOT).replace('_', '-'))
-            .with("host", Schema.TEXT, OutsideCheck::host)
-            .with("port", Schema.NUMBER, OutsideCheck::port)
-            .with("result", Schema.TEXT, check -> check.outcome().jsonName())
-            .with("words", Schema.TEXT, OutsideCheck::description)
-            .with("cure", Schema.TEXT, OutsideCheck::remedy);
+            .with("host", OutputSchema.TEXT, OutsideCheck::host)
+            .with("port", OutputSchema.NUMBER, OutsideCheck::port)
+            .with("result", OutputSchema.TEXT, check -> check.outcome().jsonName())
+            .with("words", OutputSchema.TEXT, OutsideCheck::description)
+            .with("cure", OutputSchema.TEXT, OutsideCheck::remedy);
 
-    private static final Fields<Run> FIELDS = Fields.<Run>of()
-            .with("success", Schema.FLAG, run -> run.report().outcome() == CheckOutcome.VERIFIED)
-            .with("result", Schema.TEXT, run -> run.report().outcome().jsonName())
-            .with("checks", Schema.list(CHECK), run -> run.report().checks())
-            .with("submitted", Schema.FLAG, Run::submitted)
-            .optional("submitCommand", Schema.TEXT, Run::command)
+    private static final OutputFields<Run> FIELDS = OutputFields.<Run>of()
+            .with("success", OutputSchema.FLAG, run -> run.report().outcome() == CheckOutcome.VERIFIED)
+            .with("result", OutputSchema.TEXT, run -> run.report().outcome().jsonName())
+            .with("checks", OutputSchema.list(CHECK), run -> run.report().checks())
+            .with("submitted", OutputSchema.FLAG, Run::submitted)
+            .optional("submitCommand", OutputSchema.TEXT, Run::command)
             .withText(OutsideProbeCommand::text)
             .exit(run -> switch (run.report().outcome()) {
                 case VERIFIED -> 0;
@@ -133,7 +133,7 @@ public final class OutsideProbeCommand {
     private static ProbeTicket ticket(String argument) throws ConsoleException {
         if (!argument.strip().startsWith(ProbeTicket.PREFIX) || argument.contains(".")) {
             String domain = argument.replaceFirst("\\.$", "");
-            String problem = HostName.problem(HostNames.ascii(domain));
+            String problem = HostName.problem(SubjectAltNames.ascii(domain));
             if (problem != null) {
                 throw new ConsoleException("give an XMPP domain such as example.com, or the ticket that "
                         + "\"trestle probe ticket\" prints on a node");

@@ -31,7 +31,7 @@ public record ProbeTicket(
      * The public ports of a node.
      *
      * @param host the name or address at which outside clients are expected to reach it
-     * @param identity what the node answers at {@link JoinNameCheck#IDENTITY_PATH}
+     * @param identity what the node answers at {@link JoinPageHostCheck#IDENTITY_PATH}
      * @param fingerprint that of its certificate, which the probe requires before it sends the token
      */
     public record NodeEndpoints(

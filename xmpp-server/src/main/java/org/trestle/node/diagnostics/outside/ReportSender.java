@@ -67,7 +67,7 @@ public final class ReportSender {
     }
 
     private Optional<Reply> post(InetSocketAddress target, String body) {
-        try (InspectedConnection connection = new InspectedConnection(TIMEOUT)) {
+        try (ProbeTlsConnection connection = new ProbeTlsConnection(TIMEOUT)) {
             connection.connect(target);
             String presented = Certificates.fingerprint(connection
                     .startTls(NetUtil.toAddressString(target.getAddress()), "http/1.1")

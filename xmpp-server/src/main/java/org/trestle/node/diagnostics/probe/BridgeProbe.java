@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.node.console.DiagnosedFunction;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.Finding.Layer;
-import org.trestle.node.console.ServerFunction;
 import org.trestle.node.dns.DnsResolver;
 import org.trestle.node.dns.SrvTargets;
 import org.trestle.node.dns.SrvTargets.Target;
@@ -139,7 +139,7 @@ public final class BridgeProbe {
         List<String> connected = new ArrayList<>();
         List<String> absent = new ArrayList<>();
         parts.callBridges().list().forEach(bridge -> (isConnected(bridge) ? connected : absent).add(bridge.name()));
-        Set<ServerFunction> bridges = Set.of(ServerFunction.BRIDGES);
+        Set<DiagnosedFunction> bridges = Set.of(DiagnosedFunction.BRIDGES);
         List<Finding> found = new ArrayList<>();
         if (!connected.isEmpty()) {
             found.add(Finding.verified(Layer.LOGIN, bridges, "connected: " + String.join(", ", connected)));

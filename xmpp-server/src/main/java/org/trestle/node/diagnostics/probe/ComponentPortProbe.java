@@ -20,7 +20,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLSocket;
 import javax.net.ssl.TrustManager;
 import javax.net.ssl.X509TrustManager;
-import org.trestle.net.HostNames;
+import org.trestle.net.SubjectAltNames;
 import org.trestle.xmpp.xml.XmlWriter;
 
 /**
@@ -93,7 +93,7 @@ final class ComponentPortProbe {
     private ProbeStep names(X509Certificate shown, String host, String target) {
         List<String> missing = new ArrayList<>();
         for (String name : List.of(domain, host)) {
-            if (!HostNames.covers(shown, name)) {
+            if (!SubjectAltNames.covers(shown, name)) {
                 missing.add(name);
             }
         }
@@ -101,8 +101,8 @@ final class ComponentPortProbe {
         if (!missing.isEmpty()) {
             return ProbeStep.failed(
                     ProbeStep.CERTIFICATE,
-                    "the certificate of " + target + " is for " + String.join(", ", HostNames.of(shown)) + ", not for "
-                            + String.join(" and ", missing));
+                    "the certificate of " + target + " is for " + String.join(", ", SubjectAltNames.of(shown))
+                            + ", not for " + String.join(" and ", missing));
         }
         if (end.isBefore(Instant.now())) {
             return ProbeStep.failed(

@@ -19,9 +19,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus.Peer;
+import org.trestle.node.console.DiagnosedFunction;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.Finding.Layer;
-import org.trestle.node.console.ServerFunction;
 import org.trestle.node.dns.DnsResolver;
 import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.sessions.ClusterQuery.Replies;
@@ -89,10 +89,10 @@ public final class PortProbe {
                 port(
                         ports,
                         peer,
-                        ServerFunction.LOGINS.jsonName(),
+                        DiagnosedFunction.LOGINS.jsonName(),
                         peer.client().port(),
                         addresses);
-                port(ports, peer, ServerFunction.BRIDGES.jsonName(), parts.componentPort(), addresses);
+                port(ports, peer, DiagnosedFunction.BRIDGES.jsonName(), parts.componentPort(), addresses);
                 if (parts.sharedPort() != 0) {
                     port(ports, peer, SHARED, parts.sharedPort(), addresses);
                 }
@@ -167,7 +167,7 @@ public final class PortProbe {
                 .collect(Collectors.toSet());
         open.removeIf(port -> errors.getOrDefault(port, List.of("")).contains(""));
         List<Finding> found = new ArrayList<>();
-        for (ServerFunction purpose : ServerFunction.values()) {
+        for (DiagnosedFunction purpose : DiagnosedFunction.values()) {
             List<NodePort> unreachable = open.stream()
                     .filter(port -> port.purpose().equals(purpose.jsonName()))
                     .toList();
@@ -176,7 +176,7 @@ public final class PortProbe {
                         purpose,
                         unreachable,
                         errors.getOrDefault(unreachable.get(0), List.of("")).get(0),
-                        purpose == ServerFunction.LOGINS ? shared : Set.of()));
+                        purpose == DiagnosedFunction.LOGINS ? shared : Set.of()));
             }
         }
         if (!answers.unresponsive().isEmpty()) {
@@ -191,7 +191,8 @@ public final class PortProbe {
      *
      * @param shared the nodes whose shared port is reachable and can be used instead
      */
-    private Finding finding(ServerFunction purpose, List<NodePort> unreachable, String category, Set<String> shared) {
+    private Finding finding(
+            DiagnosedFunction purpose, List<NodePort> unreachable, String category, Set<String> shared) {
         List<String> nodes = unreachable.stream().map(NodePort::node).toList();
         boolean isHere = parts.cluster().status().peers().stream()
                 .anyMatch(peer -> peer.id().equals(parts.cluster().self())
@@ -199,7 +200,7 @@ public final class PortProbe {
                         && !shared.contains(peer.name()));
         String viaSharedPort = nodes.stream().filter(shared::contains).collect(Collectors.joining(", "));
         boolean isOpenToSome =
-                purpose == ServerFunction.BRIDGES && parts.bridgesConnected().getAsBoolean();
+                purpose == DiagnosedFunction.BRIDGES && parts.bridgesConnected().getAsBoolean();
         String port = unreachable.stream().map(NodePort::port).distinct().collect(Collectors.joining(" or "));
         return new Finding(
                 Layer.NETWORK,
@@ -210,7 +211,7 @@ public final class PortProbe {
                                 ? ""
                                 : "; users can connect through the shared port of " + viaSharedPort),
                 "allow TCP to port " + port + " of " + String.join(", ", nodes) + " in the firewall, from "
-                        + (purpose == ServerFunction.LOGINS
+                        + (purpose == DiagnosedFunction.LOGINS
                                 ? "everybody"
                                 : "call bridges and from the other nodes, which probe it"));
     }

@@ -14,11 +14,11 @@ import org.trestle.node.console.Capability;
 import org.trestle.node.console.CheckOutcome;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.DiagnosedFunction;
 import org.trestle.node.console.Finding;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
-import org.trestle.node.console.ServerFunction;
 import org.trestle.node.sessions.ClusterQuery.Replies;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.turn.journal.TerminalEscaper;
@@ -47,20 +47,20 @@ public final class ProbeCommands implements Capability {
         }
     }
 
-    private static final Fields<ProbeStep> STEP = Fields.<ProbeStep>of()
-            .with("step", Schema.TEXT, ProbeStep::name)
-            .with("success", Schema.FLAG, ProbeStep::success)
-            .with("words", Schema.TEXT, ProbeStep::description);
+    private static final OutputFields<ProbeStep> STEP = OutputFields.<ProbeStep>of()
+            .with("step", OutputSchema.TEXT, ProbeStep::name)
+            .with("success", OutputSchema.FLAG, ProbeStep::success)
+            .with("words", OutputSchema.TEXT, ProbeStep::description);
 
-    private static final Fields<NodeResult> NODE_RESULT = Fields.<NodeResult>of()
-            .with("node", Schema.TEXT, NodeResult::node)
-            .with("steps", Schema.list(STEP), NodeResult::steps);
+    private static final OutputFields<NodeResult> NODE_RESULT = OutputFields.<NodeResult>of()
+            .with("node", OutputSchema.TEXT, NodeResult::node)
+            .with("steps", OutputSchema.list(STEP), NodeResult::steps);
 
-    private static final Fields<ProbeResults> RESULTS = Fields.<ProbeResults>of()
-            .with("success", Schema.FLAG, ProbeResults::succeeded)
-            .with("nodes", Schema.list(NODE_RESULT), ProbeResults::results)
-            .with("silentNodes", Schema.list(Schema.TEXT), ProbeResults::silent)
-            .with("result", Schema.TEXT, results -> results.outcome().jsonName())
+    private static final OutputFields<ProbeResults> RESULTS = OutputFields.<ProbeResults>of()
+            .with("success", OutputSchema.FLAG, ProbeResults::succeeded)
+            .with("nodes", OutputSchema.list(NODE_RESULT), ProbeResults::results)
+            .with("silentNodes", OutputSchema.list(OutputSchema.TEXT), ProbeResults::silent)
+            .with("result", OutputSchema.TEXT, results -> results.outcome().jsonName())
             .withText(ProbeCommands::text)
             .exit(results -> results.succeeded() ? 0 : 1);
 
@@ -97,7 +97,7 @@ public final class ProbeCommands implements Capability {
     public List<Finding> findings() throws ConsoleException {
         CompletionStage<List<ProbeStep>> misnamed = probe.misnamed();
         List<Finding> findings = new ArrayList<>(Await.done(ports.check(), TIMEOUT));
-        Set<ServerFunction> stopped = probe.isAnyConnected() ? Set.of() : Set.of(ServerFunction.BRIDGES);
+        Set<DiagnosedFunction> stopped = probe.isAnyConnected() ? Set.of() : Set.of(DiagnosedFunction.BRIDGES);
         Await.done(misnamed, TIMEOUT).stream()
                 .map(step -> new Finding(Finding.Layer.CERTIFICATE, stopped, step.description(), step.remedy()))
                 .forEach(findings::add);
@@ -106,8 +106,8 @@ public final class ProbeCommands implements Capability {
     }
 
     @Override
-    public Set<ServerFunction> diagnosedFunctions() {
-        return Set.of(ServerFunction.LOGINS, ServerFunction.BRIDGES);
+    public Set<DiagnosedFunction> diagnosedFunctions() {
+        return Set.of(DiagnosedFunction.LOGINS, DiagnosedFunction.BRIDGES);
     }
 
     private ProbeResults callBridge(Request request) throws ConsoleException {

@@ -9,15 +9,15 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.node.console.CheckOutcome;
+import org.trestle.node.console.DiagnosedFunction;
 import org.trestle.node.console.DurationText;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.Finding.Layer;
-import org.trestle.node.console.ServerFunction;
 import org.trestle.node.diagnostics.outside.OutsideCheck.Subject;
 
 /** Evaluates observed logins and probe reports to decide whether users can find the nodes and log in. */
 final class LoginReachability {
-    private static final Set<ServerFunction> LOGINS = Set.of(ServerFunction.LOGINS);
+    private static final Set<DiagnosedFunction> LOGINS = Set.of(DiagnosedFunction.LOGINS);
 
     private LoginReachability() {}
 

@@ -11,10 +11,10 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.trestle.node.console.CheckOutcome;
+import org.trestle.node.console.DiagnosedFunction;
 import org.trestle.node.console.DurationText;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.Finding.Layer;
-import org.trestle.node.console.ServerFunction;
 import org.trestle.node.diagnostics.outside.OutsideCheck;
 import org.trestle.node.diagnostics.outside.OutsideCheck.Subject;
 import org.trestle.node.turn.ClusterRelays.KnownRelay;
@@ -33,7 +33,7 @@ final class MediaReachability {
             "in the outer firewall, allow these ports to and from the edge without changing their numbers, and check "
                     + "that trestle.edge.public-address is the address that the NAT maps to it; then run the outside probe again";
 
-    private static final Set<ServerFunction> MEDIA = Set.of(ServerFunction.MEDIA);
+    private static final Set<DiagnosedFunction> MEDIA = Set.of(DiagnosedFunction.MEDIA);
 
     /** The assumed maximum time between the end of a probe run and the arrival of its report at a node. */
     private static final Duration REPORT_DELAY = Duration.ofSeconds(1);
@@ -148,7 +148,7 @@ final class MediaReachability {
     /** Adds the finding for one port, and returns false if there is no evidence about it. */
     private boolean port(KnownRelay known, Subject subject, TrafficObservation.Kind kind, int port, String name) {
         String host = known.relay().host();
-        Set<ServerFunction> functions = subject == Subject.TURN_TCP ? Set.of() : MEDIA;
+        Set<DiagnosedFunction> functions = subject == Subject.TURN_TCP ? Set.of() : MEDIA;
         List<NodeEvidence> owners = nodes.stream()
                 .filter(node -> node.endpoints()
                         .identity()
@@ -202,7 +202,7 @@ final class MediaReachability {
      * the probe's requests never arrived or the responses were lost.
      */
     private static Finding failure(
-            LatestReportChecks.Reported tested, List<NodeEvidence> owners, Set<ServerFunction> functions) {
+            LatestReportChecks.Reported tested, List<NodeEvidence> owners, Set<DiagnosedFunction> functions) {
         OutsideCheck check = tested.check();
         ReceivedReport report = tested.report();
         if (check.subject() != Subject.TURN_UDP

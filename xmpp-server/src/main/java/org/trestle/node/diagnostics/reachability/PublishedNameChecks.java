@@ -15,11 +15,11 @@ import java.util.stream.Stream;
 import org.trestle.node.config.NodeConfig;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.Capability;
+import org.trestle.node.console.DiagnosedFunction;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.Finding.Layer;
-import org.trestle.node.console.ServerFunction;
 import org.trestle.node.diagnostics.outside.CertificateTrust;
-import org.trestle.node.diagnostics.outside.JoinNameCheck;
+import org.trestle.node.diagnostics.outside.JoinPageHostCheck;
 import org.trestle.node.diagnostics.outside.OutsideCheck;
 import org.trestle.node.diagnostics.outside.OutsideCheck.Subject;
 import org.trestle.node.dns.DnsResolver;
@@ -54,8 +54,8 @@ public final class PublishedNameChecks implements Capability {
     }
 
     @Override
-    public Set<ServerFunction> diagnosedFunctions() {
-        return Set.of(ServerFunction.LOGINS);
+    public Set<DiagnosedFunction> diagnosedFunctions() {
+        return Set.of(DiagnosedFunction.LOGINS);
     }
 
     @Override
@@ -80,21 +80,21 @@ public final class PublishedNameChecks implements Capability {
     }
 
     private List<Finding> joinName(String joinName) {
-        String host = JoinNameCheck.host(joinName);
+        String host = JoinPageHostCheck.host(joinName);
         List<InetAddress> addresses;
         try {
             addresses = Stream.of(resolver.addresses(host)).limit(MAX_ADDRESSES).toList();
         } catch (UnknownHostException unknown) {
             // Report only a warning: with split DNS, the name may exist in the public zone although this node cannot
             // resolve it.
-            OutsideCheck check = JoinNameCheck.unresolved(joinName);
+            OutsideCheck check = JoinPageHostCheck.unresolved(joinName);
             return List.of(new Finding(
                     Layer.NAMES,
                     Set.of(),
                     check.description() + ", according to this node's resolvers",
                     check.remedy()));
         }
-        JoinNameCheck check = new JoinNameCheck(
+        JoinPageHostCheck check = new JoinPageHostCheck(
                 parts.cluster().status().peers().stream()
                         .map(peer -> EvidenceStore.identity(peer.id()))
                         .collect(Collectors.toSet()),
@@ -111,8 +111,8 @@ public final class PublishedNameChecks implements Capability {
                         "the join name " + host + " resolves to " + NetUtil.toAddressString(address)
                                 + ", the public address of a node"));
                 if (isServedDirectly(joinName)) {
-                    found.add(
-                            finding(trust.check(parts.certificate().get(), host, host, JoinNameCheck.port(joinName))));
+                    found.add(finding(
+                            trust.check(parts.certificate().get(), host, host, JoinPageHostCheck.port(joinName))));
                 }
             } else {
                 check.at(joinName, address).forEach(result -> found.add(finding(result)));
@@ -124,7 +124,7 @@ public final class PublishedNameChecks implements Capability {
     /** Returns whether the node itself, and not a proxy on its host, listens at the name's port. */
     private boolean isServedDirectly(String joinName) {
         NodeConfig.Listen listen = parts.node().listen();
-        int port = JoinNameCheck.port(joinName);
+        int port = JoinPageHostCheck.port(joinName);
         return port == listen.shared() || port == listen.web();
     }
 
@@ -142,7 +142,10 @@ public final class PublishedNameChecks implements Capability {
             case VERIFIED -> Finding.verified(layer, Set.of(), check.description());
             case FAILED ->
                 new Finding(
-                        layer, isName ? Set.of(ServerFunction.LOGINS) : Set.of(), check.description(), check.remedy());
+                        layer,
+                        isName ? Set.of(DiagnosedFunction.LOGINS) : Set.of(),
+                        check.description(),
+                        check.remedy());
             case NOT_VERIFIED ->
                 isName
                         ? new Finding(

@@ -14,17 +14,17 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.ErrorCategory;
-import org.trestle.net.HostNames;
+import org.trestle.net.SubjectAltNames;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.DiagnosedFunction;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.Finding.Layer;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
-import org.trestle.node.console.ServerFunction;
 import org.trestle.node.diagnostics.outside.InsideNetworks;
 import org.trestle.node.diagnostics.outside.OutsideProbeCommand;
 import org.trestle.node.diagnostics.outside.OutsideReport;
@@ -46,14 +46,14 @@ public final class ReachabilityCommands implements Capability {
      */
     private static final Duration HOST_WARNING_LIFETIME = Duration.ofMinutes(10);
 
-    private static final Fields<ProbeTicket> TICKET = Fields.<ProbeTicket>of()
-            .with("command", Schema.TEXT, ReachabilityCommands::commandLine)
-            .with("expires", Schema.TEXT, ProbeTicket::expires)
+    private static final OutputFields<ProbeTicket> TICKET = OutputFields.<ProbeTicket>of()
+            .with("command", OutputSchema.TEXT, ReachabilityCommands::commandLine)
+            .with("expires", OutputSchema.TEXT, ProbeTicket::expires)
             .withText(ticket -> "Run this on a machine outside the firewall before " + ticket.expires()
                     + ". It needs Trestle's programs, but no node.\n" + commandLine(ticket) + "\n");
 
-    private static final Fields<List<Finding>> EVIDENCE = Fields.<List<Finding>>of()
-            .with("checks", Schema.list(Finding.FIELDS), findings -> findings)
+    private static final OutputFields<List<Finding>> EVIDENCE = OutputFields.<List<Finding>>of()
+            .with("checks", OutputSchema.list(Finding.FIELDS), findings -> findings)
             .withText(findings -> findings.stream().map(Finding::text).collect(Collectors.joining()));
 
     private final EvidenceStore store;
@@ -68,7 +68,7 @@ public final class ReachabilityCommands implements Capability {
     public record Dependencies(
             Function<Duration, ExternalServices.@Nullable Login> logins,
             BooleanSupplier hasExternalRelays,
-            EdgeTargets edges,
+            EdgeProbeTargets edges,
             SecureRandom random) {}
 
     public ReachabilityCommands(EvidenceStore store, Dependencies dependencies) {
@@ -83,8 +83,8 @@ public final class ReachabilityCommands implements Capability {
     }
 
     @Override
-    public Set<ServerFunction> diagnosedFunctions() {
-        return Set.of(ServerFunction.LOGINS, ServerFunction.MEDIA);
+    public Set<DiagnosedFunction> diagnosedFunctions() {
+        return Set.of(DiagnosedFunction.LOGINS, DiagnosedFunction.MEDIA);
     }
 
     @Override
@@ -148,7 +148,7 @@ public final class ReachabilityCommands implements Capability {
                 Layer.NAMES,
                 Set.of(),
                 "the Host header " + TerminalEscaper.quoted(sighting.detail(), 100) + " of a request for the join page "
-                        + "matches none of the published names " + JoinHostObserver.publishedNames(parts) + " (at "
+                        + "matches none of the published names " + JoinPageHostObserver.publishedNames(parts) + " (at "
                         + node.name() + ", " + sighting.origin() + ")",
                 "make the proxy pass on the name that the browser used instead of an internal one, or publish the name: "
                         + "\"space policy set --url https://<name>\"");
@@ -203,7 +203,8 @@ public final class ReachabilityCommands implements Capability {
                 .map(name -> "." + name.replaceFirst(":\\d+$", ""))
                 .toList();
         return domains.stream()
-                .filter(domain -> published.stream().anyMatch(name -> name.endsWith("." + HostNames.ascii(domain))))
+                .filter(domain ->
+                        published.stream().anyMatch(name -> name.endsWith("." + SubjectAltNames.ascii(domain))))
                 .limit(1)
                 .toList();
     }

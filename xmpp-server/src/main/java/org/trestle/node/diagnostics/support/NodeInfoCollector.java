@@ -13,11 +13,11 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
-import org.trestle.net.HostNames;
 import org.trestle.net.ServerIdentity;
+import org.trestle.net.SubjectAltNames;
 import org.trestle.node.diagnostics.doctor.HostResources;
 import org.trestle.node.pki.PemText;
-import org.trestle.node.settings.NodeState;
+import org.trestle.node.settings.LocalNodeSettings;
 
 /** Collects the information about this node that no command shows. Thread-safe and non-blocking. */
 public final class NodeInfoCollector {
@@ -33,7 +33,7 @@ public final class NodeInfoCollector {
      */
     public record Dependencies(
             Map<String, String> options,
-            Supplier<NodeState> state,
+            Supplier<LocalNodeSettings> state,
             Supplier<Map<String, ServerIdentity>> shown,
             Supplier<HostResources> hostResources,
             InstantSource clock) {}
@@ -96,7 +96,7 @@ public final class NodeInfoCollector {
     private static String certificates(String use, ServerIdentity identity) {
         List<X509Certificate> chain = identity.chain();
         StringBuilder text = new StringBuilder(use + " presents " + identity.certificateFile() + " for "
-                + String.join(", ", HostNames.of(identity.certificate())) + "\n");
+                + String.join(", ", SubjectAltNames.of(identity.certificate())) + "\n");
         for (X509Certificate certificate : chain) {
             text.append("  ")
                     .append(certificate.getSubjectX500Principal().getName())

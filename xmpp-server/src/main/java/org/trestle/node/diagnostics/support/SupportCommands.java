@@ -25,8 +25,8 @@ import org.trestle.node.console.Request;
 import org.trestle.node.console.Usage;
 import org.trestle.node.diagnostics.monitoring.ActivityMonitor;
 import org.trestle.node.sessions.ClusterQuery;
+import org.trestle.node.shell.AtomicFileOutputStream;
 import org.trestle.node.shell.ConsoleException;
-import org.trestle.node.shell.NewFile;
 
 /**
  * The {@code support bundle} command, which collects the information needed to diagnose a fault remotely. It runs every
@@ -129,7 +129,8 @@ public final class SupportCommands implements Capability {
         String given = request.argumentOrNull(0);
         String name =
                 given == null ? "support-" + TIME.format(dependencies.clock().instant()) : given;
-        NewFile file = request.terminal().create(name.endsWith(".zip") ? name : name + ".zip", request.has(FORCE));
+        AtomicFileOutputStream file =
+                request.terminal().create(name.endsWith(".zip") ? name : name + ".zip", request.has(FORCE));
         request.progress("querying all nodes");
         ClusterQuery.Replies answers = Await.done(dependencies.clusterQuery().query(SUBJECT), QUERY_TIMEOUT);
         if (!answers.unresponsive().isEmpty()) {

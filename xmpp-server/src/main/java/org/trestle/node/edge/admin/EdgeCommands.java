@@ -15,21 +15,21 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeAddress;
-import org.trestle.edge.protocol.EdgeProfile;
+import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.edge.protocol.EdgeReport;
 import org.trestle.edge.protocol.EnrollmentToken;
 import org.trestle.edge.protocol.TunnelIdentity;
-import org.trestle.net.HostNames;
 import org.trestle.net.ServerIdentity;
+import org.trestle.net.SubjectAltNames;
 import org.trestle.node.config.HostName;
 import org.trestle.node.console.Await;
 import org.trestle.node.console.CheckResult;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.Confirmation;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.ReadBarrier;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
 import org.trestle.node.edge.EdgeRecord;
 import org.trestle.node.edge.EdgeStore;
 import org.trestle.node.edge.PublishedName;
@@ -86,7 +86,8 @@ public final class EdgeCommands {
                         "edge log",
                         "[<name>]",
                         "shows the latest log lines of the edges",
-                        Fields.<String>lines("lines", Schema.TEXT, TerminalEscaper::of, "no edge is enrolled"),
+                        OutputFields.<String>lines(
+                                "lines", OutputSchema.TEXT, TerminalEscaper::of, "no edge is enrolled"),
                         EdgeCommands::log),
                 CommandDefinition.change(
                         "edge publish",
@@ -136,7 +137,7 @@ public final class EdgeCommands {
         EdgeRecord edge = new EdgeRecord(
                 name, address, token.fingerprint(), TunnelIdentity.create("trestle-cluster", parts.random()), false);
         checkNoConflict(edge);
-        EdgeProfile profile = parts.control().enroll(edge, token.secret());
+        AdvertisedEdgeConfig profile = parts.control().enroll(edge, token.secret());
         Await.appliedEverywhere(parts.cluster(), parts.store().put(edge));
         List<String> lines = new ArrayList<>(
                 List.of("the edge " + name + " is enrolled; its public address is " + profile.publicHost()));
@@ -224,10 +225,10 @@ public final class EdgeCommands {
         ReadBarrier.await(parts.cluster(), request);
         String only =
                 request.argumentOrNull(0) == null ? null : existing(request).name();
-        EdgeSurvey all = parts.control().survey();
+        AllEdgesStatus all = parts.control().survey();
         parts.certificates().reload();
         return new EdgeStatusView(
-                new EdgeSurvey(
+                new AllEdgesStatus(
                         all.edges().stream()
                                 .filter(edge ->
                                         only == null || edge.edge().name().equals(only))
@@ -382,7 +383,7 @@ public final class EdgeCommands {
         if (address != null) {
             return NetUtil.toAddressString(address);
         }
-        String name = HostNames.ascii(text.endsWith(".") ? text.substring(0, text.length() - 1) : text);
+        String name = SubjectAltNames.ascii(text.endsWith(".") ? text.substring(0, text.length() - 1) : text);
         if (HostName.problem(name) != null) {
             throw new ConsoleException(
                     "\"" + text

@@ -1,7 +1,7 @@
 package org.trestle.node.edge.admin;
 
 import java.util.List;
-import org.trestle.edge.protocol.EdgeProfile;
+import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.node.edge.EdgeRecord;
 import org.trestle.node.edge.link.LinkState;
 import org.trestle.node.shell.ConsoleException;
@@ -13,7 +13,7 @@ public interface EdgeControl {
      * Enrolls an edge proxy by sending it the secret from its enrollment token. From then on, the edge trusts only the
      * cluster key in {@code edge}.
      */
-    EdgeProfile enroll(EdgeRecord edge, String secret) throws ConsoleException;
+    AdvertisedEdgeConfig enroll(EdgeRecord edge, String secret) throws ConsoleException;
 
     /**
      * Tests the TURN relay of a connected edge proxy by creating an allocation over UDP at its internal address, as a
@@ -31,5 +31,5 @@ public interface EdgeControl {
      * Returns the state of all edge proxies: the state of every node's link to each edge, and each edge's own status
      * report. This node's links are first updated to match the replicated state.
      */
-    EdgeSurvey survey() throws ConsoleException;
+    AllEdgesStatus survey() throws ConsoleException;
 }

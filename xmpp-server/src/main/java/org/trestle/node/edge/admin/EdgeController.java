@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.edge.protocol.EdgeProfile;
+import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.edge.protocol.EdgeReport;
 import org.trestle.node.console.Await;
 import org.trestle.node.edge.EdgeRecord;
@@ -55,7 +55,7 @@ public final class EdgeController implements EdgeControl {
     }
 
     @Override
-    public EdgeProfile enroll(EdgeRecord edge, String secret) throws ConsoleException {
+    public AdvertisedEdgeConfig enroll(EdgeRecord edge, String secret) throws ConsoleException {
         return Await.done(links.enroll(edge, secret), Await.CHANGE_TIMEOUT);
     }
 
@@ -67,7 +67,7 @@ public final class EdgeController implements EdgeControl {
     @Override
     public AllocationProbe.Result probeRelay(LinkState link) {
         IssuedCredentials issued = probeCredentials.apply(link.edge());
-        EdgeProfile profile = link.profile();
+        AdvertisedEdgeConfig profile = link.profile();
         if (issued == null || profile == null) {
             return new AllocationProbe.Result(false, 0, null, 0, "no credentials can be issued");
         }
@@ -90,14 +90,14 @@ public final class EdgeController implements EdgeControl {
     }
 
     @Override
-    public EdgeSurvey survey() throws ConsoleException {
+    public AllEdgesStatus survey() throws ConsoleException {
         Await.done(links.reconciled(), Await.CHANGE_TIMEOUT);
         Map<String, CompletionStage<Optional<EdgeReport>>> reports = new HashMap<>();
         links.states()
                 .forEach(link ->
                         reports.put(link.edge().name(), report(link.edge().name())));
         if (reports.isEmpty()) {
-            return new EdgeSurvey(List.of(), List.of());
+            return new AllEdgesStatus(List.of(), List.of());
         }
         ClusterQuery.Replies replies = Await.done(query.query(SUBJECT), Await.CHANGE_TIMEOUT);
         List<EdgeOverview> edges = new ArrayList<>();
@@ -113,7 +113,7 @@ public final class EdgeController implements EdgeControl {
             edges.add(new EdgeOverview(
                     link, tunnels, Await.done(report, Await.CHANGE_TIMEOUT).orElse(null)));
         }
-        return new EdgeSurvey(edges, replies.unresponsive());
+        return new AllEdgesStatus(edges, replies.unresponsive());
     }
 
     private CompletionStage<Optional<EdgeReport>> report(String edge) {

@@ -21,7 +21,7 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.trestle.edge.protocol.EdgeProfile;
+import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.edge.protocol.EdgeReport;
 import org.trestle.net.ServerIdentity;
 import org.trestle.node.console.Await;
@@ -108,7 +108,7 @@ public final class EdgeDiagnostics implements AutoCloseable {
                 resolve(edges, Stream.concat(innerNames.stream(), published.keySet().stream()), deadline);
 
         List<Finding> found = new ArrayList<>(TunnelFindings.of(edges));
-        found.addAll(new NameFindings(
+        found.addAll(new PublishedNameFindings(
                         edges,
                         published,
                         innerNames,
@@ -117,7 +117,7 @@ public final class EdgeDiagnostics implements AutoCloseable {
                         parts.clock().get())
                 .all());
         for (EdgeOverview edge : edges) {
-            EdgeProfile profile = edge.link().profile();
+            AdvertisedEdgeConfig profile = edge.link().profile();
             EdgeReport report = edge.report();
             if (profile != null && report != null && edge.isServing()) {
                 found.addAll(RelayFindings.of(
@@ -134,7 +134,7 @@ public final class EdgeDiagnostics implements AutoCloseable {
     private Map<String, List<InetAddress>> resolve(List<EdgeOverview> edges, Stream<String> ownNames, long deadline) {
         Set<String> names = ownNames.collect(Collectors.toCollection(LinkedHashSet::new));
         for (EdgeOverview edge : edges) {
-            EdgeProfile profile = edge.link().profile();
+            AdvertisedEdgeConfig profile = edge.link().profile();
             if (profile != null && !profile.turnName().isEmpty()) {
                 names.add(profile.turnName());
             }

@@ -9,7 +9,7 @@ import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.trestle.edge.protocol.EdgeProfile;
+import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.edge.protocol.EdgeReport;
 import org.trestle.edge.protocol.EdgeReport.Activity;
 import org.trestle.edge.protocol.EdgeReport.RelayRefusals;
@@ -18,8 +18,8 @@ import org.trestle.edge.protocol.PublicPort;
 import org.trestle.net.ServerIdentity;
 import org.trestle.node.console.CheckResult;
 import org.trestle.node.console.DurationText;
-import org.trestle.node.console.Fields;
-import org.trestle.node.console.Schema;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.edge.admin.EdgeOverview.Tunnel;
 import org.trestle.node.pki.CertificateChain;
 import org.trestle.turn.journal.TerminalEscaper;
@@ -29,7 +29,7 @@ import org.trestle.turn.journal.TerminalEscaper;
  *
  * @param check whether the exit code reports an edge that is not fully connected
  */
-record EdgeStatusView(EdgeSurvey survey, List<Name> names, boolean check) {
+record EdgeStatusView(AllEdgesStatus survey, List<Name> names, boolean check) {
     /** A published name and the certificate that is presented for it. */
     record Name(String name, String certificate, boolean selfSigned, Instant expires) {
         static Name of(String name, ServerIdentity identity) {
@@ -41,71 +41,71 @@ record EdgeStatusView(EdgeSurvey survey, List<Name> names, boolean check) {
         }
     }
 
-    private static final Fields<Name> NAME = Fields.<Name>of()
-            .with("name", Schema.TEXT, Name::name)
-            .with("certificateFile", Schema.TEXT, Name::certificate)
-            .with("selfSigned", Schema.FLAG, Name::selfSigned)
-            .with("expires", Schema.TEXT, Name::expires);
+    private static final OutputFields<Name> NAME = OutputFields.<Name>of()
+            .with("name", OutputSchema.TEXT, Name::name)
+            .with("certificateFile", OutputSchema.TEXT, Name::certificate)
+            .with("selfSigned", OutputSchema.FLAG, Name::selfSigned)
+            .with("expires", OutputSchema.TEXT, Name::expires);
 
-    private static final Fields<Tunnel> TUNNEL = Fields.<Tunnel>of()
-            .with("node", Schema.TEXT, Tunnel::node)
-            .with("up", Schema.FLAG, Tunnel::up)
-            .with("accepting", Schema.FLAG, Tunnel::accepting)
-            .with("ageSeconds", Schema.NUMBER, tunnel -> tunnel.age().toSeconds())
+    private static final OutputFields<Tunnel> TUNNEL = OutputFields.<Tunnel>of()
+            .with("node", OutputSchema.TEXT, Tunnel::node)
+            .with("up", OutputSchema.FLAG, Tunnel::up)
+            .with("accepting", OutputSchema.FLAG, Tunnel::accepting)
+            .with("ageSeconds", OutputSchema.NUMBER, tunnel -> tunnel.age().toSeconds())
             .with(
                     "roundTripMicros",
-                    Schema.NUMBER,
+                    OutputSchema.NUMBER,
                     tunnel -> TimeUnit.NANOSECONDS.toMicros(tunnel.roundTrip().toNanos()))
-            .with("clients", Schema.NUMBER, Tunnel::clients)
-            .optional("lastError", Schema.TEXT, tunnel -> tunnel.failure() == null ? null : tunnel.problem());
+            .with("clients", OutputSchema.NUMBER, Tunnel::clients)
+            .optional("lastError", OutputSchema.TEXT, tunnel -> tunnel.failure() == null ? null : tunnel.problem());
 
-    private static final Fields<Activity> ACTIVITY = Fields.<Activity>of()
-            .with("name", Schema.TEXT, Activity::label)
-            .with("lastAddress", Schema.TEXT, Activity::address)
-            .with("count", Schema.NUMBER, Activity::count)
-            .with("ageSeconds", Schema.NUMBER, activity -> TimeUnit.MILLISECONDS.toSeconds(activity.ageMillis()));
+    private static final OutputFields<Activity> ACTIVITY = OutputFields.<Activity>of()
+            .with("name", OutputSchema.TEXT, Activity::label)
+            .with("lastAddress", OutputSchema.TEXT, Activity::address)
+            .with("count", OutputSchema.NUMBER, Activity::count)
+            .with("ageSeconds", OutputSchema.NUMBER, activity -> TimeUnit.MILLISECONDS.toSeconds(activity.ageMillis()));
 
-    private static final Fields<EdgeProfile> PORTS = Fields.<EdgeProfile>of()
-            .with("https", Schema.NUMBER, EdgeProfile::httpsPort)
-            .with("client", Schema.NUMBER, EdgeProfile::clientPort)
-            .with("http", Schema.NUMBER, EdgeProfile::httpPort)
-            .with("turn", Schema.NUMBER, EdgeProfile::turnPort)
-            .with("turnTls", Schema.NUMBER, EdgeProfile::turnTlsPort)
-            .with("firstRelay", Schema.NUMBER, EdgeProfile::firstRelayPort)
-            .with("lastRelay", Schema.NUMBER, EdgeProfile::lastRelayPort);
+    private static final OutputFields<AdvertisedEdgeConfig> PORTS = OutputFields.<AdvertisedEdgeConfig>of()
+            .with("https", OutputSchema.NUMBER, AdvertisedEdgeConfig::httpsPort)
+            .with("client", OutputSchema.NUMBER, AdvertisedEdgeConfig::clientPort)
+            .with("http", OutputSchema.NUMBER, AdvertisedEdgeConfig::httpPort)
+            .with("turn", OutputSchema.NUMBER, AdvertisedEdgeConfig::turnPort)
+            .with("turnTls", OutputSchema.NUMBER, AdvertisedEdgeConfig::turnTlsPort)
+            .with("firstRelay", OutputSchema.NUMBER, AdvertisedEdgeConfig::firstRelayPort)
+            .with("lastRelay", OutputSchema.NUMBER, AdvertisedEdgeConfig::lastRelayPort);
 
-    private static final Fields<RelayState> RELAY = Fields.<RelayState>of()
-            .with("running", Schema.FLAG, RelayState::running)
-            .with("allocations", Schema.NUMBER, RelayState::totalAllocations)
-            .with("allocationsByTransport", Schema.map(Schema.NUMBER), RelayState::allocations)
-            .with("packetsToPeers", Schema.NUMBER, RelayState::packetsToPeers)
-            .with("packetsToClients", Schema.NUMBER, RelayState::packetsToClients)
-            .with("outsideTraffic", Schema.list(ACTIVITY), RelayState::sightings)
-            .with("keyEpochs", Schema.list(Schema.NUMBER), RelayState::keyEpochs)
+    private static final OutputFields<RelayState> RELAY = OutputFields.<RelayState>of()
+            .with("running", OutputSchema.FLAG, RelayState::running)
+            .with("allocations", OutputSchema.NUMBER, RelayState::totalAllocations)
+            .with("allocationsByTransport", OutputSchema.map(OutputSchema.NUMBER), RelayState::allocations)
+            .with("packetsToPeers", OutputSchema.NUMBER, RelayState::packetsToPeers)
+            .with("packetsToClients", OutputSchema.NUMBER, RelayState::packetsToClients)
+            .with("outsideTraffic", OutputSchema.list(ACTIVITY), RelayState::sightings)
+            .with("keyEpochs", OutputSchema.list(OutputSchema.NUMBER), RelayState::keyEpochs)
             .with(
                     "refusals",
-                    Schema.list(ACTIVITY),
+                    OutputSchema.list(ACTIVITY),
                     relay -> relay.refusals().stream()
                             .map(RelayRefusals::activity)
                             .toList());
 
-    private static final Fields<EdgeReport> REPORT = Fields.<EdgeReport>of()
-            .with("ports", Schema.list(ACTIVITY), EdgeReport::arrivals)
-            .with("unpublishedNames", Schema.list(ACTIVITY), EdgeReport::unpublished)
-            .with("tunnelRefusals", Schema.list(ACTIVITY), EdgeReport::tunnelRefusals)
-            .with("counters", Schema.map(Schema.NUMBER), EdgeReport::counters);
+    private static final OutputFields<EdgeReport> REPORT = OutputFields.<EdgeReport>of()
+            .with("ports", OutputSchema.list(ACTIVITY), EdgeReport::arrivals)
+            .with("unpublishedNames", OutputSchema.list(ACTIVITY), EdgeReport::unpublished)
+            .with("tunnelRefusals", OutputSchema.list(ACTIVITY), EdgeReport::tunnelRefusals)
+            .with("counters", OutputSchema.map(OutputSchema.NUMBER), EdgeReport::counters);
 
-    private static final Fields<EdgeOverview> EDGE = Fields.<EdgeOverview>of()
-            .with("name", Schema.TEXT, edge -> edge.edge().name())
-            .with("address", Schema.TEXT, edge -> edge.edge().endpoint())
-            .with("state", Schema.TEXT, edge -> edge.state().label())
-            .with("draining", Schema.FLAG, edge -> edge.edge().draining())
-            .with("clients", Schema.NUMBER, EdgeOverview::clients)
-            .with("tunnels", Schema.list(TUNNEL), EdgeOverview::tunnels)
-            .optional("publicAddress", Schema.TEXT, edge -> ofProfile(edge, EdgeProfile::publicHost))
+    private static final OutputFields<EdgeOverview> EDGE = OutputFields.<EdgeOverview>of()
+            .with("name", OutputSchema.TEXT, edge -> edge.edge().name())
+            .with("address", OutputSchema.TEXT, edge -> edge.edge().endpoint())
+            .with("state", OutputSchema.TEXT, edge -> edge.state().label())
+            .with("draining", OutputSchema.FLAG, edge -> edge.edge().draining())
+            .with("clients", OutputSchema.NUMBER, EdgeOverview::clients)
+            .with("tunnels", OutputSchema.list(TUNNEL), EdgeOverview::tunnels)
+            .optional("publicAddress", OutputSchema.TEXT, edge -> ofProfile(edge, AdvertisedEdgeConfig::publicHost))
             .optional(
                     "turnName",
-                    Schema.TEXT,
+                    OutputSchema.TEXT,
                     edge -> ofProfile(edge, profile -> profile.turnName().isEmpty() ? null : profile.turnName()))
             .optional("ports", PORTS, edge -> edge.link().profile())
             .optional(
@@ -114,18 +114,19 @@ record EdgeStatusView(EdgeSurvey survey, List<Name> names, boolean check) {
                     edge -> edge.report() == null ? null : edge.report().relay())
             .optional("activity", REPORT, EdgeOverview::report);
 
-    static final Fields<EdgeStatusView> FIELDS = Fields.<EdgeStatusView>of()
-            .with("edges", Schema.list(EDGE), view -> view.survey().edges())
-            .with("published", Schema.list(NAME), EdgeStatusView::names)
+    static final OutputFields<EdgeStatusView> FIELDS = OutputFields.<EdgeStatusView>of()
+            .with("edges", OutputSchema.list(EDGE), view -> view.survey().edges())
+            .with("published", OutputSchema.list(NAME), EdgeStatusView::names)
             .with(
                     "unresponsiveNodes",
-                    Schema.list(Schema.TEXT),
+                    OutputSchema.list(OutputSchema.TEXT),
                     view -> view.survey().unresponsive())
             .withText(EdgeStatusView::text)
             .exit(view -> view.check() && !view.allUp() ? CheckResult.EXIT_NOT_SERVING : 0);
 
-    private static @Nullable String ofProfile(EdgeOverview edge, Fields.Getter<EdgeProfile, String> getter) {
-        EdgeProfile profile = edge.link().profile();
+    private static @Nullable String ofProfile(
+            EdgeOverview edge, OutputFields.Getter<AdvertisedEdgeConfig, String> getter) {
+        AdvertisedEdgeConfig profile = edge.link().profile();
         return profile == null ? null : getter.of(profile);
     }
 
@@ -167,7 +168,7 @@ record EdgeStatusView(EdgeSurvey survey, List<Name> names, boolean check) {
         for (Tunnel tunnel : edge.tunnels()) {
             lines.add(line("Tunnel", tunnel.node() + ": " + describe(tunnel)));
         }
-        EdgeProfile profile = edge.link().profile();
+        AdvertisedEdgeConfig profile = edge.link().profile();
         EdgeReport report = edge.report();
         if (profile != null) {
             lines.add(line(
@@ -224,7 +225,7 @@ record EdgeStatusView(EdgeSurvey survey, List<Name> names, boolean check) {
                 + (tunnel.failure() == null ? "" : "; last error: it " + tunnel.problem());
     }
 
-    private static String describe(EdgeProfile profile, RelayState relay) {
+    private static String describe(AdvertisedEdgeConfig profile, RelayState relay) {
         if (!relay.running()) {
             return "disabled";
         }

@@ -7,10 +7,10 @@ import java.util.List;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
-import org.trestle.edge.protocol.EdgeProfile;
-import org.trestle.net.HostNames;
-import org.trestle.node.console.Fields;
-import org.trestle.node.console.Schema;
+import org.trestle.edge.protocol.AdvertisedEdgeConfig;
+import org.trestle.net.SubjectAltNames;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.edge.PublishedName;
 import org.trestle.node.edge.link.LinkState;
 
@@ -21,16 +21,16 @@ import org.trestle.node.edge.link.LinkState;
  * @param silent the edges whose addresses are unknown, because this node has not reached them since it started
  */
 record PublicDnsRecords(List<String> records, List<String> silent) {
-    static final Fields<PublicDnsRecords> FIELDS = Fields.<PublicDnsRecords>of()
-            .with("records", Schema.list(Schema.TEXT), PublicDnsRecords::records)
-            .with("missingEdges", Schema.list(Schema.TEXT), PublicDnsRecords::silent)
+    static final OutputFields<PublicDnsRecords> FIELDS = OutputFields.<PublicDnsRecords>of()
+            .with("records", OutputSchema.list(OutputSchema.TEXT), PublicDnsRecords::records)
+            .with("missingEdges", OutputSchema.list(OutputSchema.TEXT), PublicDnsRecords::silent)
             .withText(PublicDnsRecords::text);
 
     /** @param domains the XMPP domains, whose SRV records lead native clients to the first published name
      * @param federated the domains that other servers look up */
     static PublicDnsRecords of(
             List<LinkState> links, List<PublishedName> published, List<String> domains, List<String> federated) {
-        List<EdgeProfile> edges = links.stream()
+        List<AdvertisedEdgeConfig> edges = links.stream()
                 .flatMap(link -> Stream.ofNullable(link.profile()))
                 .toList();
         List<String> names = published.stream()
@@ -43,21 +43,21 @@ record PublicDnsRecords(List<String> records, List<String> silent) {
                 .filter(edge -> !edge.turnName().isEmpty())
                 .forEach(edge -> records.add(address(edge.turnName(), edge)));
         for (String domain : names.isEmpty() ? List.<String>of() : domains) {
-            for (EdgeProfile edge : edges) {
+            for (AdvertisedEdgeConfig edge : edges) {
                 if (edge.clientPort() != 0) {
-                    records.add("_xmpp-client._tcp." + HostNames.ascii(domain) + ". IN SRV 10 1 " + edge.clientPort()
-                            + " " + names.get(0) + ".");
+                    records.add("_xmpp-client._tcp." + SubjectAltNames.ascii(domain) + ". IN SRV 10 1 "
+                            + edge.clientPort() + " " + names.get(0) + ".");
                 }
                 if (edge.httpsPort() != 0) {
-                    records.add("_xmpps-client._tcp." + HostNames.ascii(domain) + ". IN SRV 10 1 " + edge.httpsPort()
-                            + " " + names.get(0) + ".");
+                    records.add("_xmpps-client._tcp." + SubjectAltNames.ascii(domain) + ". IN SRV 10 1 "
+                            + edge.httpsPort() + " " + names.get(0) + ".");
                 }
             }
         }
         for (String domain : names.isEmpty() ? List.<String>of() : federated) {
             edges.stream()
                     .filter(edge -> edge.serverPort() != 0)
-                    .forEach(edge -> records.add("_xmpp-server._tcp." + HostNames.ascii(domain) + ". IN SRV 10 1 "
+                    .forEach(edge -> records.add("_xmpp-server._tcp." + SubjectAltNames.ascii(domain) + ". IN SRV 10 1 "
                             + edge.serverPort() + " " + names.get(0) + "."));
         }
         return new PublicDnsRecords(
@@ -68,7 +68,7 @@ record PublicDnsRecords(List<String> records, List<String> silent) {
                         .toList());
     }
 
-    private static String address(String name, EdgeProfile edge) {
+    private static String address(String name, AdvertisedEdgeConfig edge) {
         return name + ". IN " + (edge.publicAddress() instanceof Inet4Address ? "A " : "AAAA ") + edge.publicHost();
     }
 

@@ -7,14 +7,14 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.trestle.edge.protocol.EdgeProfile;
+import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.edge.protocol.EdgeReport;
 import org.trestle.edge.protocol.EdgeReport.Activity;
 import org.trestle.edge.protocol.EdgeReport.RelayState;
 import org.trestle.net.peer.AddressScope;
+import org.trestle.node.console.DiagnosedFunction;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.Finding.Layer;
-import org.trestle.node.console.ServerFunction;
 import org.trestle.turn.credentials.CredentialSnapshot;
 import org.trestle.turn.credentials.SharedKey;
 import org.trestle.turn.journal.RelayEventLogger;
@@ -23,7 +23,7 @@ import org.trestle.turn.relay.RelayRefusal;
 
 /** The doctor's findings about the TURN relay of one edge. */
 final class RelayFindings {
-    private static final Set<ServerFunction> MEDIA = Set.of(ServerFunction.MEDIA);
+    private static final Set<DiagnosedFunction> MEDIA = Set.of(DiagnosedFunction.MEDIA);
 
     /**
      * The causes of refused TURN credentials that are reported as findings. Causes that anyone on the internet can
@@ -36,11 +36,11 @@ final class RelayFindings {
 
     private final String name;
     private final EdgeOverview edge;
-    private final EdgeProfile profile;
+    private final AdvertisedEdgeConfig profile;
     private final EdgeReport report;
     private final List<Finding> found = new ArrayList<>();
 
-    private RelayFindings(EdgeOverview edge, EdgeProfile profile, EdgeReport report) {
+    private RelayFindings(EdgeOverview edge, AdvertisedEdgeConfig profile, EdgeReport report) {
         this.name = "edge " + edge.edge().name();
         this.edge = edge;
         this.profile = profile;
@@ -53,7 +53,7 @@ final class RelayFindings {
      */
     static List<Finding> of(
             EdgeOverview edge,
-            EdgeProfile profile,
+            AdvertisedEdgeConfig profile,
             EdgeReport report,
             CredentialSnapshot keys,
             AllocationProbe.@Nullable Result probe) {

@@ -6,10 +6,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
+import org.trestle.node.console.DiagnosedFunction;
 import org.trestle.node.console.DurationText;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.Finding.Layer;
-import org.trestle.node.console.ServerFunction;
 import org.trestle.node.edge.admin.EdgeOverview.State;
 import org.trestle.node.edge.admin.EdgeOverview.Tunnel;
 import org.trestle.node.edge.link.LinkFailure;
@@ -18,7 +18,7 @@ import org.trestle.node.edge.link.LinkState;
 /** The doctor's findings about the tunnels between the nodes and the edges. */
 final class TunnelFindings {
     /** The server functions that outside users lose when no edge proxy accepts clients. */
-    private static final Set<ServerFunction> OUTSIDE = Set.of(ServerFunction.LOGINS, ServerFunction.MEDIA);
+    private static final Set<DiagnosedFunction> OUTSIDE = Set.of(DiagnosedFunction.LOGINS, DiagnosedFunction.MEDIA);
 
     private static final Duration MAX_CLOCK_OFFSET = Duration.ofSeconds(5);
 
@@ -30,7 +30,7 @@ final class TunnelFindings {
      */
     static List<Finding> of(List<EdgeOverview> edges) {
         boolean served = edges.stream().anyMatch(EdgeOverview::isServing);
-        Set<ServerFunction> stops = served ? Set.of() : OUTSIDE;
+        Set<DiagnosedFunction> stops = served ? Set.of() : OUTSIDE;
         String effect = served ? "" : "outside clients cannot connect: ";
         List<Finding> found = new ArrayList<>();
         for (EdgeOverview edge : edges) {
@@ -71,7 +71,7 @@ final class TunnelFindings {
         return found;
     }
 
-    private static Finding broken(EdgeOverview edge, List<Tunnel> down, Set<ServerFunction> stops, String effect) {
+    private static Finding broken(EdgeOverview edge, List<Tunnel> down, Set<DiagnosedFunction> stops, String effect) {
         Tunnel first = down.get(0);
         String nodes = down.stream()
                 .filter(tunnel -> tunnel.problem().equals(first.problem()))
@@ -101,6 +101,6 @@ final class TunnelFindings {
                         + (offset.isNegative() ? " behind" : " ahead of")
                         + " the clock of this node: TURN credentials expire at the wrong time there",
                 "synchronize the edge's host with the same time servers as the nodes, and allow NTP from the DMZ",
-                offset.isNegative() ? Set.of() : Set.of(ServerFunction.MEDIA)));
+                offset.isNegative() ? Set.of() : Set.of(DiagnosedFunction.MEDIA)));
     }
 }

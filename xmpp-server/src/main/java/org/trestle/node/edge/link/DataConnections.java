@@ -12,7 +12,7 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.trestle.edge.protocol.ControlMessage;
 import org.trestle.edge.protocol.TunnelTicket;
 import org.trestle.net.Dialer;
-import org.trestle.net.buffer.BufferGuard;
+import org.trestle.net.buffer.ConnectionBufferLimiter;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.node.edge.EdgeRecord;
 
@@ -113,7 +113,7 @@ final class DataConnections {
     void resetAll() {
         resets++;
         for (Channel channel : open) {
-            BufferGuard guard = channel.pipeline().get(BufferGuard.class);
+            ConnectionBufferLimiter guard = channel.pipeline().get(ConnectionBufferLimiter.class);
             if (guard == null) {
                 channel.close();
             } else {

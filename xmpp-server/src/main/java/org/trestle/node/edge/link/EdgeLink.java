@@ -24,9 +24,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.edge.protocol.ControlMessage;
 import org.trestle.edge.protocol.EdgePolicy;
-import org.trestle.edge.protocol.EdgeProfile;
 import org.trestle.edge.protocol.EdgeReport;
 import org.trestle.edge.protocol.TunnelTicket;
 import org.trestle.node.edge.EdgeCredentials;
@@ -34,7 +34,7 @@ import org.trestle.node.edge.EdgeRecord;
 import org.trestle.turn.credentials.CredentialSnapshot;
 import org.trestle.xmpp.federation.policy.FederationMode;
 import org.trestle.xmpp.federation.policy.FederationStore;
-import org.trestle.xmpp.federation.stream.ServerXml;
+import org.trestle.xmpp.federation.stream.ServerStreamElements;
 
 /**
  * This node's control link to one edge proxy. It reconnects whenever the link is down. The client connections through
@@ -65,7 +65,7 @@ final class EdgeLink {
     private EdgeRecord edge;
     private @Nullable ControlConnection connection;
     private @Nullable Future<?> nextTick;
-    private @Nullable EdgeProfile profile;
+    private @Nullable AdvertisedEdgeConfig profile;
     private @Nullable LinkFailure failure;
     private @Nullable PolicySource sentPolicy;
     private boolean welcomed;
@@ -276,7 +276,7 @@ final class EdgeLink {
             if (request != null && result.failure().isEmpty()) {
                 request.complete(null);
             } else if (request != null) {
-                request.completeExceptionally(new IOException(ServerXml.printable(result.failure())));
+                request.completeExceptionally(new IOException(ServerStreamElements.printable(result.failure())));
             }
         } else if (message instanceof ControlMessage.Status status && !statusRequests.isEmpty()) {
             statusRequests.remove().complete(status.report());

@@ -24,11 +24,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Subscription;
+import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.edge.protocol.ControlMessage;
-import org.trestle.edge.protocol.EdgeProfile;
 import org.trestle.edge.protocol.EdgeReport;
 import org.trestle.edge.protocol.TunnelTicket;
-import org.trestle.net.Transports;
+import org.trestle.net.NettyTransportSelector;
 import org.trestle.node.edge.EdgeRecord;
 import org.trestle.node.edge.EdgeStore;
 import org.trestle.node.shell.ConsoleException;
@@ -45,7 +45,7 @@ public final class EdgeLinks implements AutoCloseable {
 
     private final Parts parts;
     private final SecureRandom random = new SecureRandom();
-    private final EventLoopGroup group = Transports.group(1, "edge-control");
+    private final EventLoopGroup group = NettyTransportSelector.group(1, "edge-control");
     private final EventLoop loop = group.next();
     private final Map<String, EdgeLink> links = new ConcurrentSkipListMap<>();
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
@@ -201,8 +201,8 @@ public final class EdgeLinks implements AutoCloseable {
      * Enrolls a new edge proxy by sending it the secret from its enrollment token. The stage fails with a
      * {@link ConsoleException} that names the cause.
      */
-    public CompletionStage<EdgeProfile> enroll(EdgeRecord edge, String secret) {
-        CompletableFuture<EdgeProfile> enrolled = new CompletableFuture<>();
+    public CompletionStage<AdvertisedEdgeConfig> enroll(EdgeRecord edge, String secret) {
+        CompletableFuture<AdvertisedEdgeConfig> enrolled = new CompletableFuture<>();
         ControlConnection connection = new ControlConnection(
                 message -> {
                     if (message instanceof ControlMessage.Welcome welcome) {

@@ -6,7 +6,7 @@ import java.net.ConnectException;
 import java.net.NoRouteToHostException;
 import java.nio.channels.ClosedChannelException;
 import java.security.cert.CertificateException;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.turn.journal.TerminalEscaper;
 
 /**
@@ -71,6 +71,6 @@ public record LinkFailure(Kind kind, String description) {
         }
         return failure instanceof ClosedChannelException
                 ? CLOSED
-                : new LinkFailure(Kind.BROKEN, "has failed: " + TerminalEscaper.of(Failures.describe(failure)));
+                : new LinkFailure(Kind.BROKEN, "has failed: " + TerminalEscaper.of(FailureCauses.describe(failure)));
     }
 }

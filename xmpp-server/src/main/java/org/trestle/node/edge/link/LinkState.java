@@ -2,7 +2,7 @@ package org.trestle.node.edge.link;
 
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
-import org.trestle.edge.protocol.EdgeProfile;
+import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.node.edge.EdgeRecord;
 
 /**
@@ -19,7 +19,7 @@ public record LinkState(
         EdgeRecord edge,
         boolean up,
         Duration age,
-        @Nullable EdgeProfile profile,
+        @Nullable AdvertisedEdgeConfig profile,
         @Nullable LinkFailure failure,
         Duration roundTrip,
         Duration clockOffset,

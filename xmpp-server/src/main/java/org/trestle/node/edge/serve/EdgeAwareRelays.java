@@ -12,7 +12,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.shredzone.acme4j.Login;
 import org.trestle.cluster.api.Subscription;
-import org.trestle.edge.protocol.EdgeProfile;
+import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.node.edge.EdgeCredentials;
 import org.trestle.node.edge.EdgeRecord;
 import org.trestle.node.edge.link.EdgeLinks;
@@ -65,7 +65,7 @@ public final class EdgeAwareRelays implements ExternalServices {
     private Map<Service, EdgeRecord> ofEdges() {
         Map<Service, EdgeRecord> services = new LinkedHashMap<>();
         for (LinkState link : parts.links().states()) {
-            EdgeProfile profile = link.profile();
+            AdvertisedEdgeConfig profile = link.profile();
             if (profile != null && link.relaying() && !link.edge().draining()) {
                 List<Service> offered = outside
                         ? publicServices(profile)
@@ -77,7 +77,7 @@ public final class EdgeAwareRelays implements ExternalServices {
     }
 
     /** Returns the services that outside clients get for one edge. */
-    public static List<Service> publicServices(EdgeProfile edge) {
+    public static List<Service> publicServices(AdvertisedEdgeConfig edge) {
         List<Service> services = new ArrayList<>();
         services.add(new Service("turn", "udp", edge.publicHost(), edge.turnPort()));
         services.add(new Service("turn", "tcp", edge.publicHost(), edge.turnPort()));

@@ -10,7 +10,7 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.net.ServerIdentity;
-import org.trestle.net.ServerKeys;
+import org.trestle.net.SniKeyManager;
 import org.trestle.node.edge.EdgeStore;
 import org.trestle.node.edge.PublishedName;
 import org.trestle.node.pki.CertificateExpiryTracker;
@@ -26,22 +26,22 @@ public final class PublishedCertificates {
     private static final Logger log = LoggerFactory.getLogger(PublishedCertificates.class);
 
     private final EdgeStore store;
-    private final ServerKeys node;
-    private final ServerKeys keys;
+    private final SniKeyManager node;
+    private final SniKeyManager keys;
     private final Supplier<Instant> clock;
     private final Object lock = new Object();
     private volatile Map<String, ServerIdentity> byName = Map.of();
 
     /** @param node the certificates of the node and its domains */
-    public PublishedCertificates(EdgeStore store, ServerKeys node, Supplier<Instant> clock) {
+    public PublishedCertificates(EdgeStore store, SniKeyManager node, Supplier<Instant> clock) {
         this.store = store;
         this.node = node;
-        this.keys = new ServerKeys(node.own());
+        this.keys = new SniKeyManager(node.own());
         this.clock = clock;
     }
 
     /** Returns the keys from which the TLS handshakes of outside browsers choose. */
-    public ServerKeys keys() {
+    public SniKeyManager keys() {
         return keys;
     }
 

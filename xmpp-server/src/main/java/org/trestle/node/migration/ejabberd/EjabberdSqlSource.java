@@ -166,7 +166,7 @@ public final class EjabberdSqlSource implements ImportSource {
     }
 
     private void readPep(ImportSink sink) throws IOException, ConsoleException {
-        EjabberdNodes nodes = new EjabberdNodes();
+        EjabberdPepNodes nodes = new EjabberdPepNodes();
         tables.read("pubsub_node", sink, row -> {
             if (!(Jid.of(row.get("host").text()) instanceof BareJid owner)) {
                 throw new IllegalArgumentException("the nodes of a publish-subscribe service are not imported");

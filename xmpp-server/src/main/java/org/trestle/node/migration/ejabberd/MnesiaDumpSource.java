@@ -47,7 +47,7 @@ public final class MnesiaDumpSource implements ImportSource {
 
     private final InputFiles files;
     private final String name;
-    private final EjabberdNodes nodes = new EjabberdNodes();
+    private final EjabberdPepNodes nodes = new EjabberdPepNodes();
 
     public MnesiaDumpSource(InputFiles files, String name) {
         this.files = files;

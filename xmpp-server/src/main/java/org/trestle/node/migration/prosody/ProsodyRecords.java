@@ -11,7 +11,7 @@ import java.util.Map;
 import org.trestle.auth.scram.ScramKey;
 import org.trestle.node.migration.source.ImportElements;
 import org.trestle.node.migration.source.ImportSink;
-import org.trestle.node.migration.source.ImportedNode;
+import org.trestle.node.migration.source.ImportedPepNode;
 import org.trestle.node.migration.source.ImportedRoom;
 import org.trestle.node.migration.source.ScramCredentials;
 import org.trestle.node.migration.source.Term;
@@ -127,7 +127,8 @@ final class ProsodyRecords {
                     List.copyOf(node.get("subscribers").fields().keySet());
             sink.attempt(
                     () -> "the node " + each.getKey() + " of " + account,
-                    () -> sink.pepNode(account, new ImportedNode(each.getKey(), options, affiliations, subscribers)));
+                    () -> sink.pepNode(
+                            account, new ImportedPepNode(each.getKey(), options, affiliations, subscribers)));
         }
     }
 

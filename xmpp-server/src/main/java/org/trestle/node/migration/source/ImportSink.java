@@ -45,7 +45,7 @@ public interface ImportSink {
     void privateXml(BareJid account, Element element) throws ConsoleException;
 
     /** Receives a PEP node. It must be called before the node's items are passed. */
-    void pepNode(BareJid account, ImportedNode node) throws ConsoleException;
+    void pepNode(BareJid account, ImportedPepNode node) throws ConsoleException;
 
     void pepItem(BareJid account, String node, String id, Element payload) throws ConsoleException;
 

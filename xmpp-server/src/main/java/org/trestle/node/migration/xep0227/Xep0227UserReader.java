@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Objects;
 import org.trestle.node.migration.source.ImportElements;
 import org.trestle.node.migration.source.ImportSink;
-import org.trestle.node.migration.source.ImportedNode;
+import org.trestle.node.migration.source.ImportedPepNode;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.xmpp.form.DataForm;
 import org.trestle.xmpp.jid.BareJid;
@@ -118,11 +118,11 @@ final class Xep0227UserReader {
     }
 
     private void nodes(Element owner) throws ConsoleException {
-        Map<String, ImportedNode> nodes = new LinkedHashMap<>();
+        Map<String, ImportedPepNode> nodes = new LinkedHashMap<>();
         for (Element part : owner.children()) {
-            ImportedNode node = nodes.computeIfAbsent(
+            ImportedPepNode node = nodes.computeIfAbsent(
                     ImportElements.required(part, "node"),
-                    name -> new ImportedNode(name, new HashMap<>(), new HashMap<>(), new ArrayList<>()));
+                    name -> new ImportedPepNode(name, new HashMap<>(), new HashMap<>(), new ArrayList<>()));
             for (Element entry : part.children()) {
                 DataForm form = entry.is("x", DataForm.NAMESPACE) ? DataForm.read(entry) : null;
                 if (form != null) {
@@ -138,7 +138,7 @@ final class Xep0227UserReader {
                 }
             }
         }
-        for (ImportedNode node : nodes.values()) {
+        for (ImportedPepNode node : nodes.values()) {
             sink.attempt(() -> "the node " + node.name() + " of " + account, () -> sink.pepNode(account, node));
         }
     }

@@ -13,9 +13,9 @@ import org.trestle.node.console.Await;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.console.Request;
-import org.trestle.node.console.Schema;
 import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.shell.ConsoleException;
 
@@ -48,41 +48,49 @@ public final class CertificateUsageCommands implements Capability {
 
     private record UsageReport(List<UsedCertificate> certificates, List<String> unresponsive) {}
 
-    private static final Fields<NodeUse> USE = Fields.<NodeUse>of()
-            .with("node", Schema.TEXT, NodeUse::node)
-            .with("service", Schema.TEXT, each -> each.use().service())
+    private static final OutputFields<NodeUse> USE = OutputFields.<NodeUse>of()
+            .with("node", OutputSchema.TEXT, NodeUse::node)
+            .with("service", OutputSchema.TEXT, each -> each.use().service())
             .optional(
                     "domain",
-                    Schema.TEXT,
+                    OutputSchema.TEXT,
                     each -> each.use().domain().isEmpty() ? null : each.use().domain())
-            .with("file", Schema.TEXT, each -> each.use().file());
+            .with("file", OutputSchema.TEXT, each -> each.use().file());
 
-    private static final Fields<UsedCertificate> CERTIFICATE = Fields.<UsedCertificate>of()
-            .with("Subject", "subject", Schema.TEXT, each -> each.details().subject())
+    private static final OutputFields<UsedCertificate> CERTIFICATE = OutputFields.<UsedCertificate>of()
+            .with(
+                    "Subject",
+                    "subject",
+                    OutputSchema.TEXT,
+                    each -> each.details().subject())
             .with(
                     "Names",
                     "names",
-                    Schema.list(Schema.TEXT),
+                    OutputSchema.list(OutputSchema.TEXT),
                     each -> each.details().names())
-            .with("Issuer", "issuer", Schema.TEXT, each -> each.details().issuer())
-            .with("Valid from", "validFrom", Schema.TEXT, each -> each.details().validFrom())
+            .with("Issuer", "issuer", OutputSchema.TEXT, each -> each.details().issuer())
+            .with(
+                    "Valid from",
+                    "validFrom",
+                    OutputSchema.TEXT,
+                    each -> each.details().validFrom())
             .with(
                     "Valid until",
                     "validUntil",
-                    Schema.TEXT,
+                    OutputSchema.TEXT,
                     each -> each.details().validUntil())
-            .with("SHA-256", "sha256", Schema.TEXT, each -> each.details().sha256())
-            .with("Used by", "uses", Schema.column(USE), UsedCertificate::uses)
+            .with("SHA-256", "sha256", OutputSchema.TEXT, each -> each.details().sha256())
+            .with("Used by", "uses", OutputSchema.column(USE), UsedCertificate::uses)
             .optional(
                     "Problem",
                     "problems",
-                    Schema.column(Schema.TEXT),
+                    OutputSchema.column(OutputSchema.TEXT),
                     each -> each.problems().isEmpty() ? null : each.problems());
 
-    private static final Fields<UsageReport> REPORT = Fields.<UsageReport>of()
-            .with("certificates", Schema.list(CERTIFICATE), UsageReport::certificates)
-            .with("silentNodes", Schema.list(Schema.TEXT), UsageReport::unresponsive)
-            .withText(report -> Fields.blocks("certificates", CERTIFICATE, "no certificates")
+    private static final OutputFields<UsageReport> REPORT = OutputFields.<UsageReport>of()
+            .with("certificates", OutputSchema.list(CERTIFICATE), UsageReport::certificates)
+            .with("silentNodes", OutputSchema.list(OutputSchema.TEXT), UsageReport::unresponsive)
+            .withText(report -> OutputFields.blocks("certificates", CERTIFICATE, "no certificates")
                     .text(report.certificates()));
 
     private final ClusterQuery query;

@@ -3,8 +3,8 @@ package org.trestle.node.pki.usage;
 import java.security.cert.X509Certificate;
 import java.time.Instant;
 import java.util.List;
-import org.trestle.net.HostNames;
 import org.trestle.net.ServerIdentity;
+import org.trestle.net.SubjectAltNames;
 import org.trestle.node.pki.CertificateProblem;
 import org.trestle.node.pki.Certificates;
 
@@ -33,7 +33,7 @@ public record CertificateUse(String service, String domain, String file, Details
                         certificate.getIssuerX500Principal().getName(),
                         certificate.getNotBefore().toInstant(),
                         certificate.getNotAfter().toInstant(),
-                        HostNames.all(certificate)),
+                        SubjectAltNames.all(certificate)),
                 problems.stream()
                         .map(problem -> problem.message() + "; " + problem.remedy())
                         .toList());

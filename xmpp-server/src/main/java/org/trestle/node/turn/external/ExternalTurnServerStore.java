@@ -14,12 +14,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.ErrorCategory;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.UnreadableException;
+import org.trestle.cluster.api.UnreadableDataException;
+import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.node.turn.RelayNameFinder;
 import org.trestle.node.turn.external.ExternalTurnServer.Field;
@@ -34,7 +34,7 @@ public final class ExternalTurnServerStore {
 
     private static final Logger log = LoggerFactory.getLogger(ExternalTurnServerStore.class);
     private static final String TABLE = "turn-servers";
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     private final Tables tables;
     private final RelayNameFinder.Resolver names;
@@ -155,7 +155,7 @@ public final class ExternalTurnServerStore {
                 }
                 return new ExternalTurnServer(row.key(), values);
             });
-        } catch (UnreadableException unreadable) {
+        } catch (UnreadableDataException unreadable) {
             log.warn("{}", unreadable.about("the row of the TURN server " + row.key()));
             return null;
         }

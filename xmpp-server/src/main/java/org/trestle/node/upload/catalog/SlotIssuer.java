@@ -70,8 +70,8 @@ public final class SlotIssuer {
      */
     public CompletionStage<UploadRecord> issue(
             BareJid account, String filename, long size, @Nullable String contentType) {
-        String name = UploadNames.fileName(filename);
-        String type = UploadNames.contentType(contentType);
+        String name = UploadNameSanitizer.fileName(filename);
+        String type = UploadNameSanitizer.contentType(contentType);
         CompletionStage<UploadRecord> slot = pending.merge(account, 1, Integer::sum) > MAX_PENDING_REQUESTS_PER_ACCOUNT
                 ? CompletableFuture.failedFuture(
                         refusal("too many slot requests are in progress; retry in a moment", null))

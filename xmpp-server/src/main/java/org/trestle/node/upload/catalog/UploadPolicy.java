@@ -1,7 +1,7 @@
 package org.trestle.node.upload.catalog;
 
 import java.time.Duration;
-import org.trestle.cluster.api.ByteFormat;
+import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * The cluster's rules for uploads.
@@ -20,7 +20,7 @@ public record UploadPolicy(
     public static final UploadPolicy DEFAULT =
             new UploadPolicy(true, "", (100L << 20) + 16, 1L << 30, 20L << 30, Duration.ofDays(30));
 
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     public UploadPolicy withEnabled(boolean on) {
         return new UploadPolicy(on, url, fileBytes, accountBytes, totalBytes, retention);

@@ -6,10 +6,10 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * One upload: first a slot that reserves quota, and then a stored file.
@@ -30,7 +30,7 @@ public record UploadRecord(
     /** The number of random bytes in an ID or a token. */
     public static final int RANDOM_BYTES = 16;
 
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     /** The stage of an upload. */
     public sealed interface State {}
@@ -73,7 +73,7 @@ public record UploadRecord(
 
     /** Returns the path of the file's URL. */
     public String path() {
-        return UploadNames.PATH_PREFIX + id + "/" + UploadNames.percentEncode(name);
+        return UploadNameSanitizer.PATH_PREFIX + id + "/" + UploadNameSanitizer.percentEncode(name);
     }
 
     String key() {

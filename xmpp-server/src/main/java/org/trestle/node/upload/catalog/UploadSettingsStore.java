@@ -7,12 +7,12 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.store.blob.S3Location;
 
 /** Stores the policy and the bucket of uploads in the replicated state. Thread-safe. */
@@ -21,7 +21,7 @@ public final class UploadSettingsStore {
     private static final String BUCKET_TABLE = "upload-bucket";
     private static final String KEY = "settings";
     private static final String OWNERS_KEY = "owners";
-    private static final ByteFormat BUCKET_FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding BUCKET_FORMAT = new VersionedEncoding(1);
 
     private final Tables tables;
 
@@ -58,7 +58,7 @@ public final class UploadSettingsStore {
                                         in.readUTF(),
                                         in.readUTF(),
                                         in.readUTF(),
-                                        new String(ByteFormat.bytes(in), UTF_8)),
+                                        new String(VersionedEncoding.bytes(in), UTF_8)),
                                 in.readBoolean()));
     }
 
@@ -74,7 +74,7 @@ public final class UploadSettingsStore {
                     location.secretKey())) {
                 out.writeUTF(field);
             }
-            ByteFormat.bytes(out, location.trust().getBytes(UTF_8));
+            VersionedEncoding.bytes(out, location.trust().getBytes(UTF_8));
             out.writeBoolean(bucket.enabled());
         });
         Change.Builder change = Change.of().put(BUCKET_TABLE, KEY, value);

@@ -14,7 +14,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.UnreadableException;
+import org.trestle.cluster.api.UnreadableDataException;
 
 /**
  * Stores the {@link UploadRecord}s in a replicated table keyed by account, so that they are deleted with their account.
@@ -85,7 +85,7 @@ public final class UploadStore implements AutoCloseable {
     public static @Nullable UploadRecord decode(@Nullable Row row) {
         try {
             return row == null ? null : UploadRecord.decode(row);
-        } catch (UnreadableException unreadable) {
+        } catch (UnreadableDataException unreadable) {
             return null;
         }
     }

@@ -18,7 +18,7 @@ import org.trestle.store.blob.ChecksumException;
 final class FileDownload implements BodySource {
     private static final int PIECE_BYTES = 64 * 1024;
 
-    private final TransferContext context;
+    private final UploadDownloadContext context;
     private final UploadRecord upload;
     private final InputStream content;
     private final long length;
@@ -27,7 +27,7 @@ final class FileDownload implements BodySource {
     private byte @Nullable [] prefetched;
 
     FileDownload(
-            TransferContext context,
+            UploadDownloadContext context,
             UploadRecord upload,
             UploadRecord.Stored file,
             ByteRange range,

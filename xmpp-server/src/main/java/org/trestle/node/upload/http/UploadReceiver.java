@@ -10,14 +10,14 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.net.http.BodySink;
 import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.node.upload.catalog.SlotIssuer;
 import org.trestle.node.upload.catalog.UploadRecord;
 import org.trestle.node.upload.storage.BlockingCalls;
-import org.trestle.node.upload.storage.UploadContents;
+import org.trestle.node.upload.storage.UploadContentStore;
 import org.trestle.store.blob.DiskBlobStore;
 import org.trestle.store.blob.NoSpaceException;
 
@@ -29,7 +29,7 @@ import org.trestle.store.blob.NoSpaceException;
 final class UploadReceiver implements BodySink {
     private static final Logger LOG = LoggerFactory.getLogger(UploadReceiver.class);
 
-    private final TransferContext context;
+    private final UploadDownloadContext context;
     private final UploadRecord slot;
     private final String blob;
     private final Runnable endTransfer;
@@ -37,7 +37,7 @@ final class UploadReceiver implements BodySink {
     private DiskBlobStore.@Nullable Staged staged;
 
     /** @param mayLog limits the rate of this client's warnings */
-    UploadReceiver(TransferContext context, UploadRecord slot, Runnable endTransfer, BooleanSupplier mayLog) {
+    UploadReceiver(UploadDownloadContext context, UploadRecord slot, Runnable endTransfer, BooleanSupplier mayLog) {
         this.context = context;
         this.slot = slot;
         this.blob = context.contents().newBlobName(slot);
@@ -89,7 +89,7 @@ final class UploadReceiver implements BodySink {
     }
 
     private HttpAnswer store() throws IOException, HttpRoute.RefusedException {
-        UploadContents contents = context.contents();
+        UploadContentStore contents = context.contents();
         String sha256 = Objects.requireNonNull(staged).publish();
         boolean keepLocalCopy = false;
         try {
@@ -119,13 +119,13 @@ final class UploadReceiver implements BodySink {
 
     @Override
     public HttpAnswer failureResponse(Throwable failure) {
-        Throwable cause = Failures.cause(failure);
+        Throwable cause = FailureCauses.cause(failure);
         if (cause instanceof HttpRoute.RefusedException refused) {
             return refused.response();
         }
         context.failures().increment();
         if (mayLog.getAsBoolean()) {
-            LOG.warn("cannot store an upload of {}: {}", slot.account(), Failures.describe(cause));
+            LOG.warn("cannot store an upload of {}: {}", slot.account(), FailureCauses.describe(cause));
         }
         return cause instanceof NoSpaceException
                 ? UploadRoute.error(

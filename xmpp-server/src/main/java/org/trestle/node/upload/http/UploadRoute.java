@@ -14,9 +14,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.auth.attempts.AddressKey;
+import org.trestle.auth.attempts.IpRateLimitKey;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.net.http.BodySink;
 import org.trestle.net.http.BodySource;
@@ -24,12 +24,12 @@ import org.trestle.net.http.HttpAnswer;
 import org.trestle.net.http.HttpRequest;
 import org.trestle.net.http.HttpRoute;
 import org.trestle.net.peer.PeerLogLimiter;
-import org.trestle.node.upload.catalog.UploadNames;
+import org.trestle.node.upload.catalog.UploadNameSanitizer;
 import org.trestle.node.upload.catalog.UploadRecord;
 import org.trestle.node.upload.catalog.UploadSettingsStore;
 import org.trestle.node.upload.catalog.UploadStore;
 import org.trestle.node.upload.storage.BlockingCalls;
-import org.trestle.node.upload.storage.UploadContents;
+import org.trestle.node.upload.storage.UploadContentStore;
 
 /**
  * Accepts and serves files at {@code /upload/<id>/<name>}, on any node.
@@ -50,7 +50,7 @@ public final class UploadRoute implements HttpRoute, AutoCloseable {
     private static final String SECURITY_POLICY =
             "default-src 'none'; img-src 'self'; media-src 'self'; style-src 'unsafe-inline'; frame-ancestors 'none'; sandbox";
 
-    private final TransferContext context;
+    private final UploadDownloadContext context;
     private final UploadSettingsStore settings;
     private final TransferLimiter limiter;
     private final PeerLogLimiter warnings = new PeerLogLimiter();
@@ -59,12 +59,12 @@ public final class UploadRoute implements HttpRoute, AutoCloseable {
             Cluster cluster,
             UploadStore store,
             UploadSettingsStore settings,
-            UploadContents contents,
+            UploadContentStore contents,
             Supplier<Instant> clock,
             MeterRegistry registry) {
         this.settings = settings;
         this.limiter = new TransferLimiter(registry);
-        this.context = new TransferContext(
+        this.context = new UploadDownloadContext(
                 cluster,
                 store,
                 contents,
@@ -90,7 +90,7 @@ public final class UploadRoute implements HttpRoute, AutoCloseable {
 
     @Override
     public boolean serves(String path) {
-        return path.startsWith(UploadNames.PATH_PREFIX);
+        return path.startsWith(UploadNameSanitizer.PATH_PREFIX);
     }
 
     /**
@@ -114,7 +114,7 @@ public final class UploadRoute implements HttpRoute, AutoCloseable {
     }
 
     private @Nullable UploadRecord find(HttpRequest request) {
-        UploadNames.Address address = UploadNames.parsePath(request.path());
+        UploadNameSanitizer.Address address = UploadNameSanitizer.parsePath(request.path());
         UploadRecord upload = address == null ? null : context.store().get(address.id());
         return address != null
                         && upload != null
@@ -222,7 +222,7 @@ public final class UploadRoute implements HttpRoute, AutoCloseable {
                     error(HttpResponseStatus.REQUESTED_RANGE_NOT_SATISFIABLE, "the range is outside the file")
                             .with(HttpHeaderNames.CONTENT_RANGE, "bytes */" + upload.size()));
         }
-        Runnable endTransfer = limiter.begin(AddressKey.of(request.client()), Priority.ANONYMOUS);
+        Runnable endTransfer = limiter.begin(IpRateLimitKey.of(request.client()), Priority.ANONYMOUS);
         if (endTransfer == null) {
             return HttpRoute.now(tooManyTransfers());
         }
@@ -237,7 +237,7 @@ public final class UploadRoute implements HttpRoute, AutoCloseable {
                     }
                     body.close();
                     if (warnings.allows(request.peer())) {
-                        LOG.warn("cannot serve an upload of {}: {}", upload.account(), Failures.describe(failure));
+                        LOG.warn("cannot serve an upload of {}: {}", upload.account(), FailureCauses.describe(failure));
                     }
                     return error(HttpResponseStatus.SERVICE_UNAVAILABLE, "this file is unavailable now; retry later");
                 });
@@ -245,13 +245,13 @@ public final class UploadRoute implements HttpRoute, AutoCloseable {
 
     private static HttpAnswer describe(UploadRecord upload, @Nullable ByteRange range, BodySource body) {
         String type = upload.contentType();
-        String disposition = UploadNames.isDisplayable(type) ? "inline" : "attachment";
+        String disposition = UploadNameSanitizer.isDisplayable(type) ? "inline" : "attachment";
         HttpAnswer response = withCors(HttpAnswer.streaming(
                         range == null ? HttpResponseStatus.OK : HttpResponseStatus.PARTIAL_CONTENT, body))
                 .with(HttpHeaderNames.CONTENT_TYPE, type.equals("text/plain") ? type + "; charset=utf-8" : type)
                 .with(
                         HttpHeaderNames.CONTENT_DISPOSITION,
-                        disposition + "; filename*=UTF-8''" + UploadNames.percentEncode(upload.name()))
+                        disposition + "; filename*=UTF-8''" + UploadNameSanitizer.percentEncode(upload.name()))
                 .with(HttpHeaderNames.CONTENT_SECURITY_POLICY, SECURITY_POLICY)
                 .with(HttpHeaderNames.ACCEPT_RANGES, "bytes")
                 .with(HttpHeaderNames.CACHE_CONTROL, "private, max-age=86400")

@@ -14,7 +14,7 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 
 /** Connects the blocking code of this package with event loops and with the cluster's asynchronous interfaces. */
 public final class BlockingCalls {
@@ -77,7 +77,7 @@ public final class BlockingCalls {
         try {
             return stage.toCompletableFuture().get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException failure) {
-            throw new IOException(Failures.describe(failure), failure);
+            throw new IOException(FailureCauses.describe(failure), failure);
         } catch (InterruptedException stopping) {
             Thread.currentThread().interrupt();
             throw new IOException("this node is stopping", stopping);

@@ -12,9 +12,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.NodeId;
-import org.trestle.net.ServerTrust;
+import org.trestle.net.RemoteServerTrustManager;
 import org.trestle.node.upload.catalog.UploadSettingsStore;
 import org.trestle.store.blob.BlobStore;
 import org.trestle.store.blob.S3BlobStore;
@@ -54,7 +54,7 @@ public final class BucketAccess {
         String remedy = "give its CA to \"xmpp upload s3 enable\" with --bundle";
         return new S3BlobStore(
                 location,
-                ServerTrust.context(location.trust().isEmpty() ? null : location.trust(), remedy)
+                RemoteServerTrustManager.context(location.trust().isEmpty() ? null : location.trust(), remedy)
                         .getSocketFactory());
     }
 
@@ -92,8 +92,10 @@ public final class BucketAccess {
     }
 
     void failed(IOException cause) {
-        if (failure.getAndSet(Failures.describe(cause)) == null) {
-            LOG.warn("S3 storage is unavailable; new uploads stay on the nodes' disks: {}", Failures.describe(cause));
+        if (failure.getAndSet(FailureCauses.describe(cause)) == null) {
+            LOG.warn(
+                    "S3 storage is unavailable; new uploads stay on the nodes' disks: {}",
+                    FailureCauses.describe(cause));
         }
     }
 

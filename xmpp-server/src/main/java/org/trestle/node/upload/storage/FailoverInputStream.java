@@ -8,11 +8,11 @@ import java.util.List;
 import java.util.Set;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 
 /** Reads a blob from the first source that works, and continues at the same offset with the next one after a failure. */
 final class FailoverInputStream extends InputStream {
-    private final Supplier<List<UploadContents.Source>> sources;
+    private final Supplier<List<UploadContentStore.Source>> sources;
     private final long size;
     private @Nullable InputStream current;
     private long offset;
@@ -21,7 +21,7 @@ final class FailoverInputStream extends InputStream {
      * @param sources supplies the locations from which the blob can be read; it is called again after each failure,
      *     because the blob may have moved
      */
-    FailoverInputStream(Supplier<List<UploadContents.Source>> sources, long offset, long size) {
+    FailoverInputStream(Supplier<List<UploadContentStore.Source>> sources, long offset, long size) {
         this.sources = sources;
         this.offset = offset;
         this.size = size;
@@ -47,13 +47,13 @@ final class FailoverInputStream extends InputStream {
             }
         }
         Set<String> reasons = new LinkedHashSet<>();
-        for (UploadContents.Source source : sources.get()) {
+        for (UploadContentStore.Source source : sources.get()) {
             try {
                 open = source.open(offset);
                 current = open;
                 return read(open, into, at, length);
             } catch (IOException failure) {
-                reasons.add(Failures.describe(failure));
+                reasons.add(FailureCauses.describe(failure));
                 close();
             }
         }

@@ -25,14 +25,14 @@ final class OrphanCollector {
     /** The maximum size of each set of blobs that await deletion. Blobs beyond this limit are found by a later scan. */
     private static final int MAX_TRACKED_BLOBS = 50_000;
 
-    private final UploadContents contents;
+    private final UploadContentStore contents;
     private final UploadRepairer repairer;
     private final Set<String> releasedFromDisk = ConcurrentHashMap.newKeySet();
     private final Set<String> releasedFromBucket = ConcurrentHashMap.newKeySet();
     private final Map<String, Long> diskOrphans = new HashMap<>();
     private final Map<String, Long> bucketOrphans = new HashMap<>();
 
-    OrphanCollector(UploadContents contents, UploadRepairer repairer) {
+    OrphanCollector(UploadContentStore contents, UploadRepairer repairer) {
         this.contents = contents;
         this.repairer = repairer;
     }
@@ -90,7 +90,7 @@ final class OrphanCollector {
     }
 
     private UploadRecord.@Nullable Stored recordOf(String blob) {
-        UploadContents.BlobName name = UploadContents.BlobName.parse(blob);
+        UploadContentStore.BlobName name = UploadContentStore.BlobName.parse(blob);
         UploadRecord upload = name == null ? null : contents.store.get(name.uploadId());
         return upload != null
                         && upload.state() instanceof UploadRecord.Stored file
@@ -114,7 +114,7 @@ final class OrphanCollector {
                 contents.disk,
                 diskOrphans,
                 nanos,
-                blob -> UploadContents.BlobName.parse(blob) != null && !isNeededOnDisk(blob));
+                blob -> UploadContentStore.BlobName.parse(blob) != null && !isNeededOnDisk(blob));
     }
 
     /**
@@ -125,7 +125,7 @@ final class OrphanCollector {
     void scanBucket(long nanos) throws IOException {
         List<NodeId> members = contents.members();
         scan(contents.bucket.store(), bucketOrphans, nanos, blob -> {
-            UploadContents.BlobName name = UploadContents.BlobName.parse(blob);
+            UploadContentStore.BlobName name = UploadContentStore.BlobName.parse(blob);
             return name != null && members.contains(name.creator()) && !isNeededInBucket(blob);
         });
     }

@@ -10,7 +10,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
@@ -26,7 +26,7 @@ public final class UploadMaintenance implements AutoCloseable {
     private static final Duration BUCKET_SCAN_INTERVAL = Duration.ofHours(6);
     private static final int MAX_EXPIRED_PER_PASS = 10_000;
 
-    private final UploadContents contents;
+    private final UploadContentStore contents;
     private final Cluster cluster;
     private final UploadSettingsStore settings;
     private final Timers timers;
@@ -56,7 +56,7 @@ public final class UploadMaintenance implements AutoCloseable {
     public record Health(int underReplicated, int failed, String reason, boolean hasSpace) {}
 
     public UploadMaintenance(
-            UploadContents contents, UploadSettingsStore settings, Timers timers, MeterRegistry registry) {
+            UploadContentStore contents, UploadSettingsStore settings, Timers timers, MeterRegistry registry) {
         this.contents = contents;
         this.cluster = contents.cluster;
         this.settings = settings;
@@ -175,7 +175,7 @@ public final class UploadMaintenance implements AutoCloseable {
                     repairer.repair(upload, file);
                 } catch (IOException failure) {
                     failed++;
-                    reason = Failures.describe(failure);
+                    reason = FailureCauses.describe(failure);
                 }
             }
         }

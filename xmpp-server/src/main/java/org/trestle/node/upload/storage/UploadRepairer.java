@@ -28,7 +28,7 @@ final class UploadRepairer {
     /** How long a node may be down before its files are copied to other nodes. It is longer than a restart takes. */
     static final Duration HOLDER_TIMEOUT = Duration.ofMinutes(1);
 
-    private final UploadContents contents;
+    private final UploadContentStore contents;
     private final Cluster cluster;
 
     /**
@@ -40,7 +40,7 @@ final class UploadRepairer {
     private Map<String, Integer> stillWaiting = new HashMap<>();
     private Set<NodeId> alive = Set.of();
 
-    UploadRepairer(UploadContents contents) {
+    UploadRepairer(UploadContentStore contents) {
         this.contents = contents;
         this.cluster = contents.cluster;
     }
@@ -70,7 +70,7 @@ final class UploadRepairer {
     }
 
     private int wantedCopies() {
-        return Math.max(1, Math.min(UploadContents.COPIES, alive.size()));
+        return Math.max(1, Math.min(UploadContentStore.COPIES, alive.size()));
     }
 
     private List<NodeId> liveHolders(UploadRecord.Stored file) {
@@ -101,7 +101,7 @@ final class UploadRepairer {
             // If the file still has too few live copies, keep the nodes that are down in its list of holders, because
             // they may return with their copies.
             List<NodeId> now = new ArrayList<>(
-                    holders.size() + 1 < UploadContents.COPIES ? membersAmong(file.holders()) : holders);
+                    holders.size() + 1 < UploadContentStore.COPIES ? membersAmong(file.holders()) : holders);
             now.add(self);
             save(upload, file.at(now, file.inS3() && holders.size() + 1 < wantedCopies()));
         }
@@ -154,7 +154,7 @@ final class UploadRepairer {
             return;
         }
         IOException failure = null;
-        for (UploadContents.Source source : contents.sources(upload, file)) {
+        for (UploadContentStore.Source source : contents.sources(upload, file)) {
             try (InputStream content = new VerifyingInputStream(source.open(0), upload.size(), file.sha256())) {
                 contents.disk.put(file.blob(), upload.size(), content);
                 contents.suspects.remove(upload.id());

@@ -4,7 +4,7 @@ import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.auth.accounts.Operator;
-import org.trestle.auth.accounts.Operators;
+import org.trestle.auth.accounts.OperatorAccountStore;
 import org.trestle.auth.scram.Credentials;
 import org.trestle.auth.scram.ScramKeys;
 
@@ -13,7 +13,7 @@ import org.trestle.auth.scram.ScramKeys;
  *
  * @param passwords the credentials of both kinds of account
  */
-public record AdminAccounts(Accounts accounts, Operators operators, Credentials passwords) {
+public record AdminAccounts(Accounts accounts, OperatorAccountStore operators, Credentials passwords) {
 
     /** Returns the caller for an account, or null if the account has no administrative access. */
     @Nullable

@@ -12,9 +12,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.accounts.Operators;
+import org.trestle.auth.accounts.OperatorAccountStore;
 import org.trestle.auth.attempts.LoginRefusal;
-import org.trestle.auth.sasl.SaslChannel;
+import org.trestle.auth.sasl.SaslConnectionProperties;
 import org.trestle.auth.sasl.SaslExchange;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.sasl.SaslStep;
@@ -28,7 +28,7 @@ import org.trestle.xmpp.stream.LoginListener;
 /** Verifies passwords through SASL PLAIN, and so shares the threads, rate limits and login journal of XMPP streams. */
 final class HttpPasswordVerifier {
     private final SaslMechanisms mechanisms;
-    private final Operators operators;
+    private final OperatorAccountStore operators;
     private final Supplier<@Nullable String> domain;
     private final LoginListener journal;
 
@@ -44,7 +44,10 @@ final class HttpPasswordVerifier {
 
     /** @param domain the default domain for user names without one */
     HttpPasswordVerifier(
-            SaslMechanisms mechanisms, Operators operators, Supplier<@Nullable String> domain, LoginListener journal) {
+            SaslMechanisms mechanisms,
+            OperatorAccountStore operators,
+            Supplier<@Nullable String> domain,
+            LoginListener journal) {
         this.mechanisms = mechanisms;
         this.operators = operators;
         this.domain = domain;
@@ -87,7 +90,8 @@ final class HttpPasswordVerifier {
         if (present != null) {
             return present;
         }
-        SaslChannel channel = new SaslChannel(true, false, ChannelBindings.NONE, List.of(), attempt.from());
+        SaslConnectionProperties channel =
+                new SaslConnectionProperties(true, false, ChannelBindings.NONE, List.of(), attempt.from());
         SaslExchange exchange = mechanisms.start("PLAIN", mechanisms.offer(attempt.domain(), channel));
         if (exchange == null) {
             throw new IllegalStateException("PLAIN is not offered on a secured channel");

@@ -19,11 +19,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.UnreadableException;
+import org.trestle.cluster.api.UnreadableDataException;
+import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * Stores the login sessions of browsers for all nodes, keyed by a hash of the session token. Without a quorum, a new
@@ -45,7 +45,7 @@ final class WebSessionStore {
      */
     static final String TABLE = ".page-sessions";
 
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
     private static final int TOKEN_BYTES = 32;
 
     private final Tables tables;
@@ -184,7 +184,7 @@ final class WebSessionStore {
         try {
             return FORMAT.read(
                     row.value(), in -> new Session(in.readUTF(), in.readUTF(), Instant.ofEpochMilli(in.readLong())));
-        } catch (UnreadableException damaged) {
+        } catch (UnreadableDataException damaged) {
             return null;
         }
     }

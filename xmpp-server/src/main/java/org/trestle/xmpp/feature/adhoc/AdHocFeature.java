@@ -12,9 +12,9 @@ import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.DiscoNodeProvider;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FeatureInfo;
+import org.trestle.xmpp.feature.ImplementedSpecification;
+import org.trestle.xmpp.feature.IqHandlerScope;
 import org.trestle.xmpp.feature.IqRequest;
-import org.trestle.xmpp.feature.Scope;
 import org.trestle.xmpp.form.DataForm;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
@@ -28,22 +28,26 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
 public final class AdHocFeature implements Feature {
 
     @Override
-    public FeatureInfo info() {
-        return new FeatureInfo("XEP-0050", "Ad-Hoc Commands", "1.3.0");
+    public ImplementedSpecification info() {
+        return new ImplementedSpecification("XEP-0050", "Ad-Hoc Commands", "1.3.0");
     }
 
     @Override
-    public List<FeatureInfo> implemented() {
-        return List.of(info(), new FeatureInfo("XEP-0004", "Data Forms", "2.13.2"));
+    public List<ImplementedSpecification> implemented() {
+        return List.of(info(), new ImplementedSpecification("XEP-0004", "Data Forms", "2.13.2"));
     }
 
     @Override
     public void install(FeatureContext context) {
         CommandSessions sessions = new CommandSessions(context.services());
-        context.disco(AdHocStep.COMMANDS, Scope.SERVER);
+        context.disco(AdHocStep.COMMANDS, IqHandlerScope.SERVER);
         context.discovery().nodes(new Nodes(context));
         context.iq(
-                Iq.Type.SET, "command", AdHocStep.COMMANDS, Scope.SERVER, request -> run(context, sessions, request));
+                Iq.Type.SET,
+                "command",
+                AdHocStep.COMMANDS,
+                IqHandlerScope.SERVER,
+                request -> run(context, sessions, request));
     }
 
     private static void run(FeatureContext context, CommandSessions sessions, IqRequest request) {

@@ -2,8 +2,8 @@ package org.trestle.xmpp.feature.admin;
 
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FeatureInfo;
 import org.trestle.xmpp.feature.FeatureServices;
+import org.trestle.xmpp.feature.ImplementedSpecification;
 
 /**
  * Implements XEP-0133 for administrators, and for call bridges that have been granted administration rights. Restart,
@@ -13,8 +13,8 @@ import org.trestle.xmpp.feature.FeatureServices;
 public final class AdminFeature implements Feature {
 
     @Override
-    public FeatureInfo info() {
-        return new FeatureInfo("XEP-0133", "Service Administration", "1.3.1");
+    public ImplementedSpecification info() {
+        return new ImplementedSpecification("XEP-0133", "Service Administration", "1.3.1");
     }
 
     @Override

@@ -7,7 +7,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.AccountException;
 import org.trestle.cluster.api.ClusterUnavailableException;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.StateFullException;
 import org.trestle.xmpp.feature.AdHocStep;
 import org.trestle.xmpp.form.DataForm;
@@ -77,7 +77,7 @@ final class AdminForms {
      */
     static CompletionStage<AdHocStep> reported(CompletionStage<AdHocStep> step) {
         return step.exceptionallyCompose(failed -> {
-            Throwable cause = Failures.cause(failed);
+            Throwable cause = FailureCauses.cause(failed);
             if (cause instanceof AccountException) {
                 return AdHocStep.refused(StanzaError.of(Condition.NOT_ACCEPTABLE, String.valueOf(cause.getMessage())));
             }

@@ -14,7 +14,7 @@ import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.form.DataForm;
 import org.trestle.xmpp.form.Field;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.session.Availability;
+import org.trestle.xmpp.session.SessionAvailabilityCodec;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
@@ -62,7 +62,7 @@ final class UserListCommands {
     }
 
     private boolean active(Account account) {
-        return bindings(account).stream().anyMatch(Availability::isAvailable);
+        return bindings(account).stream().anyMatch(SessionAvailabilityCodec::isAvailable);
     }
 
     private List<Binding> bindings(Account account) {

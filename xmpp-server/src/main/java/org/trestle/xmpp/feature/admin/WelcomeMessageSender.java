@@ -8,7 +8,7 @@ import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.Setting;
-import org.trestle.xmpp.session.Availability;
+import org.trestle.xmpp.session.SessionAvailabilityCodec;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
@@ -29,8 +29,8 @@ final class WelcomeMessageSender implements Directory.Listener {
 
     @Override
     public void updated(Binding before, Binding after) {
-        if (Availability.isAvailable(before)
-                || !Availability.isAvailable(after)
+        if (SessionAvailabilityCodec.isAvailable(before)
+                || !SessionAvailabilityCodec.isAvailable(after)
                 || !after.node().equals(services.cluster().self())) {
             return;
         }

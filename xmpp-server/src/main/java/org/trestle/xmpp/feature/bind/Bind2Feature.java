@@ -3,7 +3,7 @@ package org.trestle.xmpp.feature.bind;
 import java.util.List;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FeatureInfo;
+import org.trestle.xmpp.feature.ImplementedSpecification;
 
 /**
  * Prepares the session of a client that binds with XEP-0386: tells the client the newest message in its archive, and
@@ -12,8 +12,8 @@ import org.trestle.xmpp.feature.FeatureInfo;
  */
 public final class Bind2Feature implements Feature {
     @Override
-    public FeatureInfo info() {
-        return new FeatureInfo("XEP-0386", "Bind 2", "1.1.0");
+    public ImplementedSpecification info() {
+        return new ImplementedSpecification("XEP-0386", "Bind 2", "1.1.0");
     }
 
     @Override

@@ -7,10 +7,10 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.feature.AccountsOnlyIqHandler;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FeatureInfo;
+import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.feature.IqHandler;
+import org.trestle.xmpp.feature.IqHandlerScope;
 import org.trestle.xmpp.feature.IqRequest;
-import org.trestle.xmpp.feature.Scope;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
@@ -23,8 +23,8 @@ public final class BlockingFeature implements Feature {
     static final String NAMESPACE = "urn:xmpp:blocking";
 
     @Override
-    public FeatureInfo info() {
-        return new FeatureInfo("XEP-0191", "Blocking Command", "1.3");
+    public ImplementedSpecification info() {
+        return new ImplementedSpecification("XEP-0191", "Blocking Command", "1.3");
     }
 
     @Override
@@ -35,16 +35,16 @@ public final class BlockingFeature implements Feature {
         context.untilClosed(lists.watch(pushes));
         context.route().filter(lists);
         BlockListWriter writer = new BlockListWriter(context.services());
-        context.disco(NAMESPACE, Scope.SERVER);
-        context.iq(Iq.Type.GET, "blocklist", NAMESPACE, Scope.ACCOUNT, request -> {
+        context.disco(NAMESPACE, IqHandlerScope.SERVER);
+        context.iq(Iq.Type.GET, "blocklist", NAMESPACE, IqHandlerScope.ACCOUNT, request -> {
             pushes.subscribe(request.iq().from());
             request.answer(items(
                     "blocklist",
                     account(request) == null ? Set.of() : list(tables, request).jids()));
         });
         IqHandler block = new AccountsOnlyIqHandler(context.services().accounts(), request -> block(writer, request));
-        context.iq(Iq.Type.SET, "block", NAMESPACE, Scope.ACCOUNT, block);
-        context.iq(Iq.Type.SET, "unblock", NAMESPACE, Scope.ACCOUNT, request -> unblock(writer, request));
+        context.iq(Iq.Type.SET, "block", NAMESPACE, IqHandlerScope.ACCOUNT, block);
+        context.iq(Iq.Type.SET, "unblock", NAMESPACE, IqHandlerScope.ACCOUNT, request -> unblock(writer, request));
     }
 
     static Element items(String name, Set<Jid> jids) {

@@ -9,8 +9,8 @@ import java.util.List;
 import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FeatureInfo;
 import org.trestle.xmpp.feature.FileServices;
+import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.feature.IqRequest;
 import org.trestle.xmpp.feature.SubdomainService;
 import org.trestle.xmpp.jid.BareJid;
@@ -29,8 +29,8 @@ public final class BytestreamsFeature implements Feature {
             new DiscoInfo.Identity("proxy", "bytestreams", "SOCKS5 Bytestreams"), List.of(DiscoInfo.INFO, NAMESPACE));
 
     @Override
-    public FeatureInfo info() {
-        return new FeatureInfo("XEP-0065", "SOCKS5 Bytestreams", "1.8.2");
+    public ImplementedSpecification info() {
+        return new ImplementedSpecification("XEP-0065", "SOCKS5 Bytestreams", "1.8.2");
     }
 
     @Override

@@ -4,9 +4,9 @@ import java.security.SecureRandom;
 import java.util.List;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FeatureInfo;
 import org.trestle.xmpp.feature.FeatureServices;
-import org.trestle.xmpp.feature.Scope;
+import org.trestle.xmpp.feature.ImplementedSpecification;
+import org.trestle.xmpp.feature.IqHandlerScope;
 import org.trestle.xmpp.stanza.Iq;
 
 /**
@@ -17,13 +17,13 @@ public final class CallsFeature implements Feature {
     public static final String NAMESPACE = "urn:trestle:calls:0";
 
     @Override
-    public FeatureInfo info() {
-        return new FeatureInfo(NAMESPACE, "Calls in spaces (Trestle's call bridge protocol)", "0");
+    public ImplementedSpecification info() {
+        return new ImplementedSpecification(NAMESPACE, "Calls in spaces (Trestle's call bridge protocol)", "0");
     }
 
     /** The protocol is Trestle's own, so it has no entry in the list of supported standards. */
     @Override
-    public List<FeatureInfo> implemented() {
+    public List<ImplementedSpecification> implemented() {
         return List.of();
     }
 
@@ -32,10 +32,10 @@ public final class CallsFeature implements Feature {
         FeatureServices services = context.services();
         SecureRandom random = new SecureRandom();
         SpaceHostHandler hosts = new SpaceHostHandler(services, random);
-        context.iq(Iq.Type.SET, "host", NAMESPACE, Scope.SERVER, hosts::heartbeat);
-        context.iq(Iq.Type.SET, "report", NAMESPACE, Scope.SERVER, hosts::report);
-        context.iq(Iq.Type.SET, "moderate", NAMESPACE, Scope.SERVER, hosts::moderate);
-        context.iq(Iq.Type.SET, "admit", NAMESPACE, Scope.SERVER, new TicketRequestHandler(services, random));
+        context.iq(Iq.Type.SET, "host", NAMESPACE, IqHandlerScope.SERVER, hosts::heartbeat);
+        context.iq(Iq.Type.SET, "report", NAMESPACE, IqHandlerScope.SERVER, hosts::report);
+        context.iq(Iq.Type.SET, "moderate", NAMESPACE, IqHandlerScope.SERVER, hosts::moderate);
+        context.iq(Iq.Type.SET, "admit", NAMESPACE, IqHandlerScope.SERVER, new TicketRequestHandler(services, random));
         context.untilClosed(hosts::close);
     }
 }

@@ -19,14 +19,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.ErrorCategory;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.component.ComponentNames;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.IqRequest;
 import org.trestle.xmpp.feature.calls.live.LiveCall;
 import org.trestle.xmpp.feature.calls.live.LiveCallStore;
-import org.trestle.xmpp.feature.calls.live.SpaceHost;
+import org.trestle.xmpp.feature.calls.live.SpaceHostingBridge;
 import org.trestle.xmpp.feature.calls.space.SpaceException;
 import org.trestle.xmpp.feature.calls.space.SpaceStore;
 import org.trestle.xmpp.jid.DomainJid;
@@ -80,14 +80,14 @@ final class SpaceHostHandler {
     void heartbeat(IqRequest request) {
         fromBridge(request, domain -> {
             Element element = request.element();
-            SpaceHost host = new SpaceHost(
+            SpaceHostingBridge host = new SpaceHostingBridge(
                     domain,
                     attribute(element, "instance", WORD),
                     cluster.self().value(),
                     attribute(element, "media", WORD),
                     Integer.parseInt(attribute(element, "capacity", CAPACITY)));
             Set<String> running = new HashSet<>();
-            for (Element call : children(element, SpaceHost.MAX_CALLS)) {
+            for (Element call : children(element, SpaceHostingBridge.MAX_CALLS)) {
                 running.add(attribute(call, "id", WORD));
             }
             expireUnlessRenewed(host);
@@ -111,7 +111,7 @@ final class SpaceHostHandler {
         });
     }
 
-    private void expireUnlessRenewed(SpaceHost host) {
+    private void expireUnlessRenewed(SpaceHostingBridge host) {
         Timers.Timer previous = expiries.put(
                 host.domain(),
                 timers.after(
@@ -121,7 +121,7 @@ final class SpaceHostHandler {
                                 log.warn(
                                         "cannot record that the call bridge {} sends no heartbeats: {}",
                                         host.domain(),
-                                        Failures.describe(Failures.cause(failure)));
+                                        FailureCauses.describe(FailureCauses.cause(failure)));
                             }
                         })));
         if (previous != null) {
@@ -229,10 +229,10 @@ final class SpaceHostHandler {
     }
 
     private static void refuse(IqRequest request, Throwable failure) {
-        Throwable cause = Failures.cause(failure);
+        Throwable cause = FailureCauses.cause(failure);
         boolean missing = cause instanceof SpaceException refused && refused.category() == ErrorCategory.MISSING;
         request.refuse(StanzaError.of(
-                missing ? Condition.ITEM_NOT_FOUND : Condition.RESOURCE_CONSTRAINT, Failures.describe(cause)));
+                missing ? Condition.ITEM_NOT_FOUND : Condition.RESOURCE_CONSTRAINT, FailureCauses.describe(cause)));
     }
 
     /**

@@ -8,9 +8,9 @@ import org.trestle.xmpp.feature.DiscoNodeProvider;
 import org.trestle.xmpp.feature.DiscoRegistry;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FeatureInfo;
+import org.trestle.xmpp.feature.ImplementedSpecification;
+import org.trestle.xmpp.feature.IqHandlerScope;
 import org.trestle.xmpp.feature.IqRequest;
-import org.trestle.xmpp.feature.Scope;
 import org.trestle.xmpp.xml.Element;
 
 /**
@@ -31,13 +31,13 @@ public final class CapsFeature implements Feature {
     private record Hashed(DiscoInfo description, String ver) {}
 
     @Override
-    public FeatureInfo info() {
-        return new FeatureInfo("XEP-0115", "Entity Capabilities", "1.6.0");
+    public ImplementedSpecification info() {
+        return new ImplementedSpecification("XEP-0115", "Entity Capabilities", "1.6.0");
     }
 
     @Override
     public void install(FeatureContext context) {
-        context.disco(NAMESPACE, Scope.SERVER);
+        context.disco(NAMESPACE, IqHandlerScope.SERVER);
         Supplier<String> ver = hashed(context.discovery());
         context.advertise(
                 FeatureContext.Stage.AFTER_LOGIN,

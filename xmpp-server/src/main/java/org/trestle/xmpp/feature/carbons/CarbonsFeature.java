@@ -6,10 +6,10 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Binding;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FeatureInfo;
 import org.trestle.xmpp.feature.FeatureServices;
+import org.trestle.xmpp.feature.ImplementedSpecification;
+import org.trestle.xmpp.feature.IqHandlerScope;
 import org.trestle.xmpp.feature.IqRequest;
-import org.trestle.xmpp.feature.Scope;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.ClientSession;
@@ -25,24 +25,24 @@ public final class CarbonsFeature implements Feature {
     static final String NAMESPACE = "urn:xmpp:carbons:2";
 
     @Override
-    public FeatureInfo info() {
-        return new FeatureInfo("XEP-0280", "Message Carbons", "1.0.1");
+    public ImplementedSpecification info() {
+        return new ImplementedSpecification("XEP-0280", "Message Carbons", "1.0.1");
     }
 
     @Override
     public void install(FeatureContext context) {
-        context.disco(NAMESPACE, Scope.SERVER);
+        context.disco(NAMESPACE, IqHandlerScope.SERVER);
         context.iq(
                 Iq.Type.SET,
                 "enable",
                 NAMESPACE,
-                Scope.ACCOUNT,
+                IqHandlerScope.ACCOUNT,
                 request -> setEnabled(context.services(), request, true));
         context.iq(
                 Iq.Type.SET,
                 "disable",
                 NAMESPACE,
-                Scope.ACCOUNT,
+                IqHandlerScope.ACCOUNT,
                 request -> setEnabled(context.services(), request, false));
         context.inlineBind(
                 NAMESPACE,

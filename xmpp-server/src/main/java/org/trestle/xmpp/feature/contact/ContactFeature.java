@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Tables;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FeatureInfo;
+import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.form.DataForm;
 import org.trestle.xmpp.form.Field;
 import org.trestle.xmpp.policy.Setting;
@@ -23,8 +23,8 @@ public final class ContactFeature implements Feature {
             List.of("abuse", "admin", "feedback", "sales", "security", "status", "support");
 
     @Override
-    public FeatureInfo info() {
-        return new FeatureInfo("XEP-0157", "Contact Addresses for XMPP Services", "1.1.1");
+    public ImplementedSpecification info() {
+        return new ImplementedSpecification("XEP-0157", "Contact Addresses for XMPP Services", "1.1.1");
     }
 
     @Override

@@ -6,7 +6,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FeatureInfo;
+import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.xml.Element;
 
@@ -19,8 +19,8 @@ public final class CsiFeature implements Feature {
     static final String NAMESPACE = "urn:xmpp:csi:0";
 
     @Override
-    public FeatureInfo info() {
-        return new FeatureInfo("XEP-0352", "Client State Indication", "1.0.0");
+    public ImplementedSpecification info() {
+        return new ImplementedSpecification("XEP-0352", "Client State Indication", "1.0.0");
     }
 
     @Override

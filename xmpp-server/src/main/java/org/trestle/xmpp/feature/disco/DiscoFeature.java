@@ -5,16 +5,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
 import org.trestle.cluster.api.Binding;
-import org.trestle.xmpp.feature.AccountNodeProvider;
+import org.trestle.xmpp.feature.AccountDiscoNodeProvider;
 import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FeatureInfo;
+import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.feature.IqHandler;
+import org.trestle.xmpp.feature.IqHandlerScope;
 import org.trestle.xmpp.feature.IqRequest;
-import org.trestle.xmpp.feature.Scope;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.session.Availability;
+import org.trestle.xmpp.session.SessionAvailabilityCodec;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
@@ -31,13 +31,13 @@ public final class DiscoFeature implements Feature {
     static final String ITEMS = "http://jabber.org/protocol/disco#items";
 
     @Override
-    public FeatureInfo info() {
-        return new FeatureInfo("XEP-0030", "Service Discovery", "2.5.0");
+    public ImplementedSpecification info() {
+        return new ImplementedSpecification("XEP-0030", "Service Discovery", "2.5.0");
     }
 
     @Override
-    public List<FeatureInfo> implemented() {
-        return List.of(info(), new FeatureInfo("XEP-0128", "Service Discovery Extensions", "1.0.1"));
+    public List<ImplementedSpecification> implemented() {
+        return List.of(info(), new ImplementedSpecification("XEP-0128", "Service Discovery Extensions", "1.0.1"));
     }
 
     @Override
@@ -46,16 +46,16 @@ public final class DiscoFeature implements Feature {
                 .identity(
                         new DiscoInfo.Identity("server", "im", context.product().name()));
         context.discovery().items(domain -> components(context));
-        context.iq(Iq.Type.GET, "query", INFO, Scope.SERVER, request -> serverInfo(context, request));
-        context.iq(Iq.Type.GET, "query", ITEMS, Scope.SERVER, request -> serverItems(context, request));
-        for (Scope scope : List.of(Scope.ACCOUNT, Scope.SUBSCRIBER)) {
+        context.iq(Iq.Type.GET, "query", INFO, IqHandlerScope.SERVER, request -> serverInfo(context, request));
+        context.iq(Iq.Type.GET, "query", ITEMS, IqHandlerScope.SERVER, request -> serverItems(context, request));
+        for (IqHandlerScope scope : List.of(IqHandlerScope.ACCOUNT, IqHandlerScope.SUBSCRIBER)) {
             context.iq(Iq.Type.GET, "query", INFO, scope, orNode(context, request -> accountInfo(context, request)));
             context.iq(Iq.Type.GET, "query", ITEMS, scope, orNode(context, request -> accountItems(context, request)));
         }
         IqHandler unknown = orNode(context, request -> request.refuse(StanzaError.of(Condition.SERVICE_UNAVAILABLE)));
-        context.iq(Iq.Type.GET, "query", INFO, Scope.STRANGER, unknown);
-        context.iq(Iq.Type.GET, "query", ITEMS, Scope.STRANGER, unknown);
-        for (Scope scope : List.of(Scope.SERVER, Scope.ACCOUNT)) {
+        context.iq(Iq.Type.GET, "query", INFO, IqHandlerScope.STRANGER, unknown);
+        context.iq(Iq.Type.GET, "query", ITEMS, IqHandlerScope.STRANGER, unknown);
+        for (IqHandlerScope scope : List.of(IqHandlerScope.SERVER, IqHandlerScope.ACCOUNT)) {
             context.disco(INFO, scope);
             context.disco(ITEMS, scope);
         }
@@ -116,12 +116,12 @@ public final class DiscoFeature implements Feature {
         List<DiscoInfo.Item> items = new ArrayList<>();
         if (account != null) {
             for (Binding binding : context.services().cluster().directory().bindings(account.toString())) {
-                if (Availability.isAvailable(binding)) {
+                if (SessionAvailabilityCodec.isAvailable(binding)) {
                     items.add(new DiscoInfo.Item(account + "/" + binding.resource(), null, null));
                 }
             }
         }
-        AccountNodeProvider nodes = context.discovery().accountNodes();
+        AccountDiscoNodeProvider nodes = context.discovery().accountNodes();
         if (nodes == null) {
             answer(request, null, items);
         } else {
@@ -165,7 +165,7 @@ public final class DiscoFeature implements Feature {
     private static IqHandler orNode(FeatureContext context, IqHandler handler) {
         return request -> {
             String node = node(request);
-            AccountNodeProvider nodes = context.discovery().accountNodes();
+            AccountDiscoNodeProvider nodes = context.discovery().accountNodes();
             if (node == null) {
                 handler.handle(request);
             } else if (nodes != null) {

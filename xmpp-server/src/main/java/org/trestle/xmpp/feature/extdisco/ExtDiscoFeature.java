@@ -6,9 +6,9 @@ import org.trestle.xmpp.feature.ExternalServices;
 import org.trestle.xmpp.feature.ExternalServices.Service;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FeatureInfo;
+import org.trestle.xmpp.feature.ImplementedSpecification;
+import org.trestle.xmpp.feature.IqHandlerScope;
 import org.trestle.xmpp.feature.IqRequest;
-import org.trestle.xmpp.feature.Scope;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -35,16 +35,16 @@ public final class ExtDiscoFeature implements Feature {
     }
 
     @Override
-    public FeatureInfo info() {
-        return new FeatureInfo("XEP-0215", "External Service Discovery", "1.0.0");
+    public ImplementedSpecification info() {
+        return new ImplementedSpecification("XEP-0215", "External Service Discovery", "1.0.0");
     }
 
     @Override
     public void install(FeatureContext context) {
         Side inside = Side.of(context, context.services().services());
         Side outside = Side.of(context, context.services().services().outside());
-        context.disco(NAMESPACE, Scope.SERVER);
-        context.iq(Iq.Type.GET, "services", NAMESPACE, Scope.SERVER, request -> {
+        context.disco(NAMESPACE, IqHandlerScope.SERVER);
+        context.iq(Iq.Type.GET, "services", NAMESPACE, IqHandlerScope.SERVER, request -> {
             if (allowed(context, request)) {
                 boolean isOutside = isOutside(context, request);
                 Side side = isOutside ? outside : inside;
@@ -54,7 +54,7 @@ public final class ExtDiscoFeature implements Feature {
                 list(side.services(), side.push(), request);
             }
         });
-        context.iq(Iq.Type.GET, "credentials", NAMESPACE, Scope.SERVER, request -> {
+        context.iq(Iq.Type.GET, "credentials", NAMESPACE, IqHandlerScope.SERVER, request -> {
             if (allowed(context, request)) {
                 credentials((isOutside(context, request) ? outside : inside).services(), request);
             }

@@ -13,9 +13,9 @@ import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FeatureInfo;
-import org.trestle.xmpp.feature.jitsi.token.TokenAccess;
-import org.trestle.xmpp.feature.jitsi.token.TokenRules;
+import org.trestle.xmpp.feature.ImplementedSpecification;
+import org.trestle.xmpp.feature.jitsi.token.TokenAccessPolicy;
+import org.trestle.xmpp.feature.jitsi.token.TokenRoomRules;
 import org.trestle.xmpp.feature.jitsi.token.TokenSettings;
 import org.trestle.xmpp.feature.muc.MucFeature;
 import org.trestle.xmpp.feature.muc.Rooms;
@@ -39,8 +39,9 @@ public final class JitsiFeature implements Feature {
     }
 
     @Override
-    public FeatureInfo info() {
-        return new FeatureInfo("Jitsi Meet", "Rooms and services for its clients, focus and bridges", "2026-08");
+    public ImplementedSpecification info() {
+        return new ImplementedSpecification(
+                "Jitsi Meet", "Rooms and services for its clients, focus and bridges", "2026-08");
     }
 
     /**
@@ -48,7 +49,7 @@ public final class JitsiFeature implements Feature {
      * behavior of Jitsi's own programs.
      */
     @Override
-    public List<FeatureInfo> implemented() {
+    public List<ImplementedSpecification> implemented() {
         return List.of();
     }
 
@@ -60,8 +61,8 @@ public final class JitsiFeature implements Feature {
         Meetings meetings = new Meetings(context, rooms, installations);
         services.forEach(each -> each.start(meetings));
         rooms.rules(domain -> rules(installations, domain));
-        TokenAccess tokens = new TokenAccess(context.services());
-        context.route().filter(new InstallationGuard(installations, services, rooms, tokens));
+        TokenAccessPolicy tokens = new TokenAccessPolicy(context.services());
+        context.route().filter(new UnauthorizedSenderFilter(installations, services, rooms, tokens));
         JitsiServiceDispatcher dispatcher =
                 new JitsiServiceDispatcher(installations, rooms, services, context.router());
         context.untilClosed(
@@ -73,7 +74,8 @@ public final class JitsiFeature implements Feature {
         context.useShortResumption(account -> installations.all().stream()
                 .anyMatch(each -> each.isServiceAccount(account) || each.hasParticipants(account.domain())));
         context.discovery().identities(domain -> identities(installations.at(domain)));
-        context.serve(new FocusAlias(installations, context.services().cluster().directory(), context.router()));
+        context.serve(new JicofoAddressProxy(
+                installations, context.services().cluster().directory(), context.router()));
         context.serve(dispatcher);
         context.beforeBindResult(newcomer -> installations.at(newcomer.domain()) == null
                 ? List.of()
@@ -98,7 +100,7 @@ public final class JitsiFeature implements Feature {
     }
 
     /** Returns the meeting that a room of the installation belongs to, or null. */
-    private TokenRules.@Nullable Meeting meeting(JitsiInstallation installation, BareJid room) {
+    private TokenRoomRules.@Nullable Meeting meeting(JitsiInstallation installation, BareJid room) {
         BareJid meeting = room;
         for (JitsiService each : services) {
             if (room.domain().equals(installation.service(each.label()))) {
@@ -109,18 +111,18 @@ public final class JitsiFeature implements Feature {
             return null;
         }
         String tenant = installation.tenant(meeting.domain());
-        return new TokenRules.Meeting(meeting, tenant.isEmpty() ? installation.domain() : tenant);
+        return new TokenRoomRules.Meeting(meeting, tenant.isEmpty() ? installation.domain() : tenant);
     }
 
     private Map<String, RoomRules> rules(
             JitsiInstallations installations,
             Tables tables,
             Rooms rooms,
-            TokenAccess access,
+            TokenAccessPolicy access,
             JitsiServiceDispatcher dispatcher) {
         Map<String, RoomRules> all = new HashMap<>();
         for (JitsiInstallation installation : installations.all()) {
-            RoomRules tokens = new TokenRules(
+            RoomRules tokens = new TokenRoomRules(
                     installation.domain(),
                     installation::isServiceAccount,
                     room -> meeting(installation, room),

@@ -1,8 +1,8 @@
 package org.trestle.xmpp.feature.jitsi;
 
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 
@@ -14,7 +14,7 @@ import org.trestle.xmpp.jid.Jid;
  * @param breweries the domain of the rooms in which video bridges report their status
  */
 public record JitsiInstallation(String domain, String rooms, String breweries) {
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     /** Returns an installation with the domain names of Jitsi's Debian packages or of its Docker images. */
     public static JitsiInstallation of(String domain, boolean docker) {

@@ -8,9 +8,9 @@ import org.trestle.xmpp.archive.ArchiveRequest;
 import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FeatureInfo;
+import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.feature.IqHandler;
-import org.trestle.xmpp.feature.Scope;
+import org.trestle.xmpp.feature.IqHandlerScope;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
@@ -21,16 +21,16 @@ import org.trestle.xmpp.stanza.StanzaError;
  */
 public final class AccountArchiveFeature implements Feature {
     @Override
-    public FeatureInfo info() {
-        return new FeatureInfo("XEP-0441", "Message Archive Management Preferences", "0.2.0");
+    public ImplementedSpecification info() {
+        return new ImplementedSpecification("XEP-0441", "Message Archive Management Preferences", "0.2.0");
     }
 
     @Override
-    public List<FeatureInfo> implemented() {
+    public List<ImplementedSpecification> implemented() {
         return List.of(
                 info(),
-                new FeatureInfo("XEP-0334", "Message Processing Hints", "1.0.0"),
-                new FeatureInfo("XEP-0353", "Jingle Message Initiation", "0.8.0"));
+                new ImplementedSpecification("XEP-0334", "Message Processing Hints", "1.0.0"),
+                new ImplementedSpecification("XEP-0353", "Jingle Message Initiation", "0.8.0"));
     }
 
     @Override
@@ -39,7 +39,7 @@ public final class AccountArchiveFeature implements Feature {
         ArchivePolicy policy = new ArchivePolicy(context, preferences);
         AccountArchiveStore store = new AccountArchiveStore(context.services(), context.storedMessages());
         context.untilClosed(store::close);
-        context.whileSessionsRemain(context.services().store().listen(new ArchiveFeed(context, store)));
+        context.whileSessionsRemain(context.services().store().listen(new ArchivedMessageListener(context, store)));
         context.route().archiver(new AccountArchiver(context, policy, store));
         context.discovery()
                 .accountInfo(jid -> Jid.parse(jid) instanceof BareJid account && policy.hasArchive(account)
@@ -63,8 +63,8 @@ public final class AccountArchiveFeature implements Feature {
      * same refusal whether or not the account exists.
      */
     private static void register(FeatureContext context, Iq.Type type, String name, IqHandler owner, IqHandler others) {
-        context.iq(type, name, NAMESPACE, Scope.ACCOUNT, owner);
-        context.iq(type, name, NAMESPACE, Scope.SUBSCRIBER, others);
-        context.iq(type, name, NAMESPACE, Scope.STRANGER, others);
+        context.iq(type, name, NAMESPACE, IqHandlerScope.ACCOUNT, owner);
+        context.iq(type, name, NAMESPACE, IqHandlerScope.SUBSCRIBER, others);
+        context.iq(type, name, NAMESPACE, IqHandlerScope.STRANGER, others);
     }
 }

@@ -24,13 +24,13 @@ import org.trestle.store.ArchiveEntry;
 import org.trestle.store.ArchiveName;
 import org.trestle.store.StoreException;
 import org.trestle.store.StoreWrite;
+import org.trestle.xmpp.archive.ArchiveDeduplicationTable;
 import org.trestle.xmpp.archive.ArchiveIds;
 import org.trestle.xmpp.archive.ArchivePayload;
-import org.trestle.xmpp.archive.SenderSequences;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.feature.FeatureServices;
+import org.trestle.xmpp.feature.MessageStorageHooks;
 import org.trestle.xmpp.feature.OfflineCopyStore;
-import org.trestle.xmpp.feature.StoredMessages;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.route.RouteHooks;
 import org.trestle.xmpp.session.ClientSession;
@@ -43,7 +43,7 @@ import org.trestle.xmpp.stanza.Message;
  * resends after a failover is therefore archived and delivered only once. Thread-safe.
  */
 final class AccountArchiveStore implements AutoCloseable {
-    private static final String SENDERS = SenderSequences.TABLE;
+    private static final String SENDERS = ArchiveDeduplicationTable.TABLE;
 
     private static final Duration CLEANUP_INTERVAL = Duration.ofSeconds(30);
     private static final int MAX_CLEANUP_ROWS = 5_000;
@@ -56,7 +56,7 @@ final class AccountArchiveStore implements AutoCloseable {
     private static final int STREAM_RETENTION_INTERVALS = 20;
 
     private final FeatureServices services;
-    private final StoredMessages storedMessages;
+    private final MessageStorageHooks storedMessages;
     private final Tables tables;
     private final TaskMonitor cleanup;
     private final long submitter = new SecureRandom().nextLong();
@@ -75,7 +75,7 @@ final class AccountArchiveStore implements AutoCloseable {
     private volatile Timers.@Nullable Timer timer;
     private volatile boolean closed;
 
-    AccountArchiveStore(FeatureServices services, StoredMessages storedMessages) {
+    AccountArchiveStore(FeatureServices services, MessageStorageHooks storedMessages) {
         this.services = services;
         this.storedMessages = storedMessages;
         this.tables = services.cluster().tables();
@@ -84,7 +84,7 @@ final class AccountArchiveStore implements AutoCloseable {
     }
 
     /** Returns whether this server process submitted the archived message to which {@code notice} belongs. */
-    boolean isOwn(RoutingNotice notice) {
+    boolean isOwn(ArchivedMessageRoutingInfo notice) {
         return notice.submitter() == submitter;
     }
 
@@ -121,10 +121,14 @@ final class AccountArchiveStore implements AutoCloseable {
             throw refused;
         }
         if (sender instanceof ClientSession session && session.isResumable()) {
-            SenderSequences.requireNew(
-                    change, session.address(), session.id(), SenderSequences.ACCOUNTS, session.sequenceNumber());
+            ArchiveDeduplicationTable.requireNew(
+                    change,
+                    session.address(),
+                    session.id(),
+                    ArchiveDeduplicationTable.ACCOUNTS,
+                    session.sequenceNumber());
         } else if (sender.priority() == Priority.ANONYMOUS && sender.isResumable()) {
-            SenderSequences.requireNewOnStream(change, sender.sequenceId(), sender.sequenceNumber());
+            ArchiveDeduplicationTable.requireNewOnStream(change, sender.sequenceId(), sender.sequenceNumber());
         }
         Change built = change.build();
         Runnable afterCommit = release;
@@ -148,14 +152,14 @@ final class AccountArchiveStore implements AutoCloseable {
             @Nullable BareJid author,
             @Nullable BareJid recipient,
             @Nullable String offlineId) {
-        RoutingNotice notice = new RoutingNotice(
+        ArchivedMessageRoutingInfo notice = new ArchivedMessageRoutingInfo(
                 submitter,
                 sender.priority(),
                 recipient != null,
                 author != null,
                 sender instanceof ClientSession,
                 offlineId != null);
-        StoreWrite write = services.store().write().notice(RoutingNotice.TOPIC, notice.encode());
+        StoreWrite write = services.store().write().notice(ArchivedMessageRoutingInfo.TOPIC, notice.encode());
         byte[] payload = ArchivePayload.encode(message);
         List<ArchiveEntry> entries = new ArrayList<>(2);
         if (recipient != null) {
@@ -239,8 +243,8 @@ final class AccountArchiveStore implements AutoCloseable {
             return;
         }
         List<String> ended = tables.rows(SENDERS).stream()
-                .filter(row ->
-                        SenderSequences.isObsolete(row, services.cluster().directory(), oldIndex))
+                .filter(row -> ArchiveDeduplicationTable.isObsolete(
+                        row, services.cluster().directory(), oldIndex))
                 .map(Row::key)
                 .limit(MAX_CLEANUP_ROWS)
                 .toList();

@@ -8,7 +8,7 @@ import org.trestle.store.StoreException;
 import org.trestle.xmpp.archive.ArchiveResults;
 import org.trestle.xmpp.archive.ArchiveRules;
 import org.trestle.xmpp.endpoint.Endpoint;
-import org.trestle.xmpp.endpoint.order.SenderOrder;
+import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
@@ -90,7 +90,7 @@ final class AccountArchiver implements MessageArchiver {
         if (recipient == null) {
             return Takeover.SENT_CARBONS;
         }
-        SenderOrder order = sender.order();
+        SenderStanzaSequencer order = sender.order();
         if (order != null) {
             order.sentThroughLog(to, committed);
         }

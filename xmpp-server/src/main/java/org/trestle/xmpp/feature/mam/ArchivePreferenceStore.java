@@ -10,11 +10,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.trestle.auth.accounts.Accounts;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.UnreadableException;
+import org.trestle.cluster.api.UnreadableDataException;
+import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.jid.BareJid;
@@ -23,7 +23,7 @@ import org.trestle.xmpp.policy.Setting;
 /** Stores the archiving preferences of accounts, and reads the operator's setting for the cluster. Thread-safe. */
 final class ArchivePreferenceStore {
     private static final String TABLE = Accounts.DATA_TABLE_PREFIX + "archive-preferences";
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     /** The cache of decoded rows is emptied when their encoded size exceeds this limit. */
     private static final long MAX_CACHED_BYTES = 1 << 20;
@@ -113,7 +113,7 @@ final class ArchivePreferenceStore {
                 ArchivePreferences.Mode mode = ArchivePreferences.Mode.of(in.readUTF());
                 return mode == null ? UNREADABLE : new ArchivePreferences(mode, read(in), read(in));
             });
-        } catch (UnreadableException unreadable) {
+        } catch (UnreadableDataException unreadable) {
             return UNREADABLE;
         }
     }

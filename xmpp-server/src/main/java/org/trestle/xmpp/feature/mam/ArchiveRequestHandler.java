@@ -25,8 +25,8 @@ import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.IqHandler;
 import org.trestle.xmpp.feature.IqRequest;
+import org.trestle.xmpp.feature.MessageStorageHooks;
 import org.trestle.xmpp.feature.OfflineCopyStore;
-import org.trestle.xmpp.feature.StoredMessages;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.policy.CommitErrors;
@@ -42,14 +42,14 @@ import org.trestle.xmpp.xml.Element;
  * Answers an account's requests for its archive and its archiving preferences. Each node runs one archive query per
  * account at a time. If a client has many queries waiting, the node pauses reading from its connection.
  */
-final class ArchiveRequestHandler implements StoredMessages.Archives {
+final class ArchiveRequestHandler implements MessageStorageHooks.Archives {
     /** Handles a request from a session whose account has an archive. */
     interface SessionHandler {
         void handle(IqRequest request, ClientSession session) throws StanzaErrorException;
     }
 
     private final FeatureServices services;
-    private final StoredMessages storedMessages;
+    private final MessageStorageHooks storedMessages;
     private final ArchivePolicy policy;
     private final ArchivePreferenceStore preferences;
     private final AccountTaskQueue reads = new AccountTaskQueue();

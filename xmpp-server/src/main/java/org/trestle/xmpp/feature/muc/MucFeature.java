@@ -12,10 +12,10 @@ import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FeatureInfo;
 import org.trestle.xmpp.feature.FeatureServices;
+import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.feature.muc.commit.JoinScheduler;
-import org.trestle.xmpp.feature.muc.commit.RoomBacklog;
+import org.trestle.xmpp.feature.muc.commit.RoomBacklogLimiter;
 import org.trestle.xmpp.feature.muc.commit.RoomCommitter;
 import org.trestle.xmpp.feature.muc.delivery.RoomBatcher;
 import org.trestle.xmpp.feature.muc.delivery.RoomBroadcaster;
@@ -28,15 +28,15 @@ import org.trestle.xmpp.feature.muc.protocol.RemoteOccupantLimiter;
 import org.trestle.xmpp.feature.muc.protocol.RoomExtension;
 import org.trestle.xmpp.feature.muc.protocol.RoomPresenceHandler;
 import org.trestle.xmpp.feature.muc.protocol.RoomStanzaDispatcher;
+import org.trestle.xmpp.feature.muc.store.MucServiceDomains;
 import org.trestle.xmpp.feature.muc.store.RaftRoomLog;
 import org.trestle.xmpp.feature.muc.store.ReservedNicknames;
 import org.trestle.xmpp.feature.muc.store.RoomArchive;
 import org.trestle.xmpp.feature.muc.store.RoomCostModel;
-import org.trestle.xmpp.feature.muc.store.RoomLedger;
 import org.trestle.xmpp.feature.muc.store.RoomLimits;
 import org.trestle.xmpp.feature.muc.store.RoomLog;
+import org.trestle.xmpp.feature.muc.store.RoomMemoryAccounting;
 import org.trestle.xmpp.feature.muc.store.RoomQuota;
-import org.trestle.xmpp.feature.muc.store.RoomServices;
 import org.trestle.xmpp.feature.muc.store.RoomStore;
 import org.trestle.xmpp.feature.muc.store.RoomWriter;
 import org.trestle.xmpp.jid.Jid;
@@ -57,12 +57,12 @@ public final class MucFeature implements Feature {
     }
 
     @Override
-    public FeatureInfo info() {
-        return new FeatureInfo("XEP-0045", "Multi-User Chat", "1.35.1");
+    public ImplementedSpecification info() {
+        return new ImplementedSpecification("XEP-0045", "Multi-User Chat", "1.35.1");
     }
 
     @Override
-    public List<FeatureInfo> implemented() {
+    public List<ImplementedSpecification> implemented() {
         return List.of(info(), OccupantIds.INFO);
     }
 
@@ -71,13 +71,13 @@ public final class MucFeature implements Feature {
         Cluster cluster = context.services().cluster();
         StanzaRouter router = context.router();
         Timers timers = context.services().timers();
-        RoomServices services =
-                new RoomServices(cluster.tables(), context.services().domains());
+        MucServiceDomains services =
+                new MucServiceDomains(cluster.tables(), context.services().domains());
         RoomStore store =
                 new RoomStore(cluster.tables(), timers, context.services().registry());
         FeatureServices featureServices = context.services();
         RoomCostModel costModel = new RoomCostModel(cluster.tables(), store, featureServices.priorities());
-        RoomLedger ledger = new RoomLedger(cluster.tables(), store, costModel);
+        RoomMemoryAccounting ledger = new RoomMemoryAccounting(cluster.tables(), store, costModel);
         RoomQuota quota = new RoomQuota(cluster, store, costModel, ledger, featureServices.registry());
         store.limits(new RoomLimits(cluster.tables(), store, quota));
         store.archive(new RoomArchive(featureServices, store));
@@ -92,7 +92,7 @@ public final class MucFeature implements Feature {
                 router,
                 new RoomBatcher(timers::nanos, log::batch),
                 writer,
-                new RoomBacklog(featureServices.registry()));
+                new RoomBacklogLimiter(featureServices.registry()));
         ReservedNicknames names = new ReservedNicknames(cluster.tables());
         RemoteOccupantLimiter remoteOccupants =
                 new RemoteOccupantLimiter(store, featureServices.endpoints()::remoteDomains);

@@ -24,8 +24,8 @@ import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.RouteHooks;
-import org.trestle.xmpp.session.Availability;
 import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.SessionAvailabilityCodec;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.xml.Element;
 
@@ -120,7 +120,7 @@ final class OfflineDelivery implements Directory.Listener {
             return;
         }
         for (Binding binding : directory.bindings(account)) {
-            if (Availability.priority(binding) >= 0
+            if (SessionAvailabilityCodec.priority(binding) >= 0
                     && endpoints.get(binding.session()) instanceof ClientSession session) {
                 session.onLoop(() -> available(session));
             }
@@ -129,7 +129,7 @@ final class OfflineDelivery implements Directory.Listener {
 
     @Override
     public void updated(Binding before, Binding after) {
-        if (Availability.priority(before) >= 0 && Availability.priority(after) < 0) {
+        if (SessionAvailabilityCodec.priority(before) >= 0 && SessionAvailabilityCodec.priority(after) < 0) {
             check(after.account());
         }
     }
@@ -178,7 +178,7 @@ final class OfflineDelivery implements Directory.Listener {
     private boolean canReceive(String account, String session) {
         for (Binding binding : directory.bindings(account)) {
             if (binding.session().equals(session)) {
-                return Availability.priority(binding) >= 0;
+                return SessionAvailabilityCodec.priority(binding) >= 0;
             }
         }
         return false;
@@ -190,7 +190,7 @@ final class OfflineDelivery implements Directory.Listener {
      */
     private boolean isAlone(String account) {
         return directory.bindings(account).stream()
-                        .filter(each -> Availability.priority(each) >= 0)
+                        .filter(each -> SessionAvailabilityCodec.priority(each) >= 0)
                         .count()
                 == 1;
     }

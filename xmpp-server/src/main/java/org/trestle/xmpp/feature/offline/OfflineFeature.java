@@ -14,9 +14,9 @@ import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FeatureInfo;
 import org.trestle.xmpp.feature.FeatureServices;
-import org.trestle.xmpp.feature.Scope;
+import org.trestle.xmpp.feature.ImplementedSpecification;
+import org.trestle.xmpp.feature.IqHandlerScope;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
@@ -60,13 +60,13 @@ public final class OfflineFeature implements Feature {
     }
 
     @Override
-    public FeatureInfo info() {
-        return new FeatureInfo("XEP-0160", "Best Practices for Handling Offline Messages", "1.0.1");
+    public ImplementedSpecification info() {
+        return new ImplementedSpecification("XEP-0160", "Best Practices for Handling Offline Messages", "1.0.1");
     }
 
     @Override
-    public List<FeatureInfo> implemented() {
-        return List.of(info(), new FeatureInfo("XEP-0203", "Delayed Delivery", "2.0"));
+    public List<ImplementedSpecification> implemented() {
+        return List.of(info(), new ImplementedSpecification("XEP-0203", "Delayed Delivery", "2.0"));
     }
 
     @Override
@@ -76,11 +76,11 @@ public final class OfflineFeature implements Feature {
         OfflineStore store =
                 new OfflineStore(services.cluster().tables(), limits, services.accounts()::isTemporary, registry);
         OfflineDelivery delivery = new OfflineDelivery(context, store);
-        context.disco("msgoffline", Scope.SERVER);
+        context.disco("msgoffline", IqHandlerScope.SERVER);
         context.undeliverable((message, account, sender) -> storeMessage(context, store, message, account, sender));
         context.onAvailable(delivery::available);
         context.route().beforeLogDelivery(delivery::beforeLogDelivery);
-        context.storedMessages().offlineCopies(new ArchivedCopyStore(context, store));
+        context.storedMessages().offlineCopies(new OfflineArchivedMessageStore(context, store));
         context.iqResponses(OfflineDelivery.PING_ID_PREFIX, delivery::answered);
         closed = false;
         context.untilClosed(() -> closed = true);

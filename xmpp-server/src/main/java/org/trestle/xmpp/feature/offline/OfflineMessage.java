@@ -7,8 +7,8 @@ import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.ByteFormat;
-import org.trestle.cluster.api.UnreadableException;
+import org.trestle.cluster.api.UnreadableDataException;
+import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Payload;
@@ -23,7 +23,7 @@ import org.trestle.xmpp.xml.XmlWriter;
  * @param archived whether the account's archive has the message too
  */
 record OfflineMessage(Message message, Instant since, boolean dated, boolean restricted, boolean archived) {
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
     private static final int CHAT = 1;
     private static final int DATED = 2;
     /**
@@ -79,7 +79,7 @@ record OfflineMessage(Message message, Instant since, boolean dated, boolean res
     static @Nullable OfflineMessage decode(byte[] value) {
         try {
             return FORMAT.read(value, OfflineMessage::decode);
-        } catch (UnreadableException unreadable) {
+        } catch (UnreadableDataException unreadable) {
             return null;
         }
     }

@@ -3,9 +3,9 @@ package org.trestle.xmpp.feature.ping;
 import java.util.List;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FeatureInfo;
+import org.trestle.xmpp.feature.ImplementedSpecification;
+import org.trestle.xmpp.feature.IqHandlerScope;
 import org.trestle.xmpp.feature.IqRequest;
-import org.trestle.xmpp.feature.Scope;
 import org.trestle.xmpp.stanza.Iq;
 
 /**
@@ -16,13 +16,13 @@ public final class PingFeature implements Feature {
     static final String NAMESPACE = "urn:xmpp:ping";
 
     @Override
-    public FeatureInfo info() {
-        return new FeatureInfo("XEP-0199", "XMPP Ping", "2.0.1");
+    public ImplementedSpecification info() {
+        return new ImplementedSpecification("XEP-0199", "XMPP Ping", "2.0.1");
     }
 
     @Override
     public void install(FeatureContext context) {
-        for (Scope scope : List.of(Scope.SERVER, Scope.ACCOUNT)) {
+        for (IqHandlerScope scope : List.of(IqHandlerScope.SERVER, IqHandlerScope.ACCOUNT)) {
             context.iq(Iq.Type.GET, "ping", NAMESPACE, scope, IqRequest::answer);
             context.disco(NAMESPACE, scope);
         }

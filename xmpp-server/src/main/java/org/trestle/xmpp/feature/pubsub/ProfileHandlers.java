@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.feature.AccountsOnlyIqHandler;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.IqHandler;
+import org.trestle.xmpp.feature.IqHandlerScope;
 import org.trestle.xmpp.feature.IqRequest;
-import org.trestle.xmpp.feature.Scope;
 import org.trestle.xmpp.feature.pubsub.bookmarks.PrivateXml;
 import org.trestle.xmpp.feature.pubsub.model.PubSubNode;
 import org.trestle.xmpp.feature.pubsub.notify.RosterView;
@@ -26,7 +26,7 @@ import org.trestle.xmpp.xml.Element;
 record ProfileHandlers(FeatureContext context, AccountRequestRunner runner) {
 
     void install() {
-        for (Scope scope : PubSubFeature.ACCOUNT_SCOPES) {
+        for (IqHandlerScope scope : PubSubFeature.ACCOUNT_SCOPES) {
             context.iq(
                     Iq.Type.GET,
                     "vCard",
@@ -52,8 +52,8 @@ record ProfileHandlers(FeatureContext context, AccountRequestRunner runner) {
         }
     }
 
-    private static IqHandler ownerOnly(Scope scope, IqHandler handler) {
-        return scope == Scope.ACCOUNT
+    private static IqHandler ownerOnly(IqHandlerScope scope, IqHandler handler) {
+        return scope == IqHandlerScope.ACCOUNT
                 ? handler
                 : request -> request.refuse(StanzaError.of(Condition.FORBIDDEN, "only the account itself may do this"));
     }

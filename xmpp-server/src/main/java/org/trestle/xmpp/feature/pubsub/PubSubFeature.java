@@ -6,9 +6,9 @@ import java.util.stream.Stream;
 import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FeatureInfo;
 import org.trestle.xmpp.feature.FeatureServices;
-import org.trestle.xmpp.feature.Scope;
+import org.trestle.xmpp.feature.ImplementedSpecification;
+import org.trestle.xmpp.feature.IqHandlerScope;
 import org.trestle.xmpp.feature.pubsub.bookmarks.PrivateXml;
 import org.trestle.xmpp.feature.pubsub.model.PubSubNamespaces;
 import org.trestle.xmpp.feature.pubsub.notify.EventNotifier;
@@ -38,7 +38,8 @@ import org.trestle.xmpp.stanza.Presence;
  * "authorize".
  */
 public final class PubSubFeature implements Feature {
-    static final List<Scope> ACCOUNT_SCOPES = List.of(Scope.ACCOUNT, Scope.SUBSCRIBER, Scope.STRANGER);
+    static final List<IqHandlerScope> ACCOUNT_SCOPES =
+            List.of(IqHandlerScope.ACCOUNT, IqHandlerScope.SUBSCRIBER, IqHandlerScope.STRANGER);
 
     private static final List<String> CONVERSIONS = List.of(
             PubSubNamespaces.BOOKMARKS + "#compat",
@@ -50,26 +51,27 @@ public final class PubSubFeature implements Feature {
             List.of(AccountVCard.NAMESPACE, AccountVCard.VCARD4_NAMESPACE, PrivateXml.NAMESPACE);
 
     @Override
-    public FeatureInfo info() {
-        return new FeatureInfo("XEP-0163", "Personal Eventing Protocol", "1.2.2");
+    public ImplementedSpecification info() {
+        return new ImplementedSpecification("XEP-0163", "Personal Eventing Protocol", "1.2.2");
     }
 
     @Override
-    public List<FeatureInfo> implemented() {
+    public List<ImplementedSpecification> implemented() {
         return List.of(
                 info(),
-                new FeatureInfo("XEP-0048", "Bookmarks", "1.2"),
-                new FeatureInfo("XEP-0049", "Private XML Storage", "1.2"),
-                new FeatureInfo("XEP-0054", "vcard-temp", "1.3.0"),
-                new FeatureInfo("XEP-0060", "Publish-Subscribe", "1.26.0", FeatureInfo.State.PARTIAL, "0.1"),
-                new FeatureInfo("XEP-0084", "User Avatar", "1.1.4"),
-                new FeatureInfo("XEP-0153", "vCard-Based Avatars", "1.1.1"),
-                new FeatureInfo("XEP-0222", "Persistent Storage of Public Data via PubSub", "1.0"),
-                new FeatureInfo("XEP-0223", "Persistent Storage of Private Data via PubSub", "1.1.1"),
-                new FeatureInfo("XEP-0292", "vCard4 Over XMPP", "0.12.0"),
-                new FeatureInfo("XEP-0398", "User Avatar to vCard-Based Avatars Conversion", "1.0.0"),
-                new FeatureInfo("XEP-0402", "PEP Native Bookmarks", "1.2.0"),
-                new FeatureInfo("XEP-0411", "Bookmarks Conversion", "1.1.0"));
+                new ImplementedSpecification("XEP-0048", "Bookmarks", "1.2"),
+                new ImplementedSpecification("XEP-0049", "Private XML Storage", "1.2"),
+                new ImplementedSpecification("XEP-0054", "vcard-temp", "1.3.0"),
+                new ImplementedSpecification(
+                        "XEP-0060", "Publish-Subscribe", "1.26.0", ImplementedSpecification.State.PARTIAL, "0.1"),
+                new ImplementedSpecification("XEP-0084", "User Avatar", "1.1.4"),
+                new ImplementedSpecification("XEP-0153", "vCard-Based Avatars", "1.1.1"),
+                new ImplementedSpecification("XEP-0222", "Persistent Storage of Public Data via PubSub", "1.0"),
+                new ImplementedSpecification("XEP-0223", "Persistent Storage of Private Data via PubSub", "1.1.1"),
+                new ImplementedSpecification("XEP-0292", "vCard4 Over XMPP", "0.12.0"),
+                new ImplementedSpecification("XEP-0398", "User Avatar to vCard-Based Avatars Conversion", "1.0.0"),
+                new ImplementedSpecification("XEP-0402", "PEP Native Bookmarks", "1.2.0"),
+                new ImplementedSpecification("XEP-0411", "Bookmarks Conversion", "1.1.0"));
     }
 
     @Override
@@ -83,7 +85,7 @@ public final class PubSubFeature implements Feature {
         PubSubDispatcher dispatcher = new PubSubDispatcher(context, store.index(), runner);
         PubSubDiscovery discovery = new PubSubDiscovery(context, store, runner);
 
-        for (Scope scope : ACCOUNT_SCOPES) {
+        for (IqHandlerScope scope : ACCOUNT_SCOPES) {
             for (Iq.Type type : List.of(Iq.Type.GET, Iq.Type.SET)) {
                 context.iq(type, "pubsub", PubSubNamespaces.PUBSUB, scope, dispatcher::handle);
                 context.iq(type, "pubsub", PubSubNamespaces.OWNER, scope, dispatcher::handle);

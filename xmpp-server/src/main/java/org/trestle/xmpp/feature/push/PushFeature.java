@@ -7,9 +7,9 @@ import org.trestle.xmpp.feature.AccountsOnlyIqHandler;
 import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FeatureInfo;
 import org.trestle.xmpp.feature.FeatureServices;
-import org.trestle.xmpp.feature.Scope;
+import org.trestle.xmpp.feature.ImplementedSpecification;
+import org.trestle.xmpp.feature.IqHandlerScope;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Iq;
@@ -21,8 +21,8 @@ public final class PushFeature implements Feature {
     static final String NAMESPACE = "urn:xmpp:push:0";
 
     @Override
-    public FeatureInfo info() {
-        return new FeatureInfo("XEP-0357", "Push Notifications", "0.4.1");
+    public ImplementedSpecification info() {
+        return new ImplementedSpecification("XEP-0357", "Push Notifications", "0.4.1");
     }
 
     @Override
@@ -33,7 +33,7 @@ public final class PushFeature implements Feature {
         PushPublisher publisher = new PushPublisher(context, store);
         PushTriggers triggers =
                 new PushTriggers(store, publisher, services.cluster().directory());
-        PushRequests requests = new PushRequests(context, store);
+        PushEnableDisableHandler requests = new PushEnableDisableHandler(context, store);
         context.untilClosed(store.watch());
         context.discovery()
                 .accountInfo(account ->
@@ -42,9 +42,9 @@ public final class PushFeature implements Feature {
                 Iq.Type.SET,
                 "enable",
                 NAMESPACE,
-                Scope.ACCOUNT,
+                IqHandlerScope.ACCOUNT,
                 new AccountsOnlyIqHandler(services.accounts(), requests::enable));
-        context.iq(Iq.Type.SET, "disable", NAMESPACE, Scope.ACCOUNT, requests::disable);
+        context.iq(Iq.Type.SET, "disable", NAMESPACE, IqHandlerScope.ACCOUNT, requests::disable);
         context.iqResponses(PushPublisher.ID_PREFIX, publisher::answered);
         context.wakeup(triggers);
         context.storedMessages().listen((account, message, offline) -> triggers.stored(account, message));

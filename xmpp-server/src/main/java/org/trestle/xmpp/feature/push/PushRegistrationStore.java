@@ -10,12 +10,12 @@ import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.xmpp.endpoint.ResumptionHooks;
 import org.trestle.xmpp.feature.AccountTaskQueue;
 import org.trestle.xmpp.jid.BareJid;
@@ -30,7 +30,7 @@ final class PushRegistrationStore {
     static final int MAX_PER_ACCOUNT = 10;
 
     private static final String TABLE = Accounts.DATA_TABLE_PREFIX + "push";
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
     private static final int MAX_ATTEMPTS = 10;
 
     private final Tables tables;

@@ -5,8 +5,8 @@ import java.util.List;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Directory;
 import org.trestle.xmpp.jid.BareJid;
-import org.trestle.xmpp.session.Availability;
 import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.SessionAvailabilityCodec;
 import org.trestle.xmpp.session.SessionWakeup;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
@@ -75,7 +75,9 @@ final class PushTriggers implements SessionWakeup {
         }
         for (PushRegistration registration : registrations) {
             Binding session = directory.binding(account.toString(), registration.resource());
-            if (session == null || !(Availability.isAvailable(session) || Availability.wantsCarbons(session))) {
+            if (session == null
+                    || !(SessionAvailabilityCodec.isAvailable(session)
+                            || SessionAvailabilityCodec.wantsCarbons(session))) {
                 publisher.notify(account, registration, event);
             }
         }

@@ -9,17 +9,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.accounts.AccountException;
 import org.trestle.auth.accounts.Accounts;
-import org.trestle.auth.prep.Prepared;
-import org.trestle.cluster.api.Failures;
+import org.trestle.auth.prep.CredentialNormalizer;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.Resource;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.FeatureContext.Stage;
-import org.trestle.xmpp.feature.FeatureInfo;
 import org.trestle.xmpp.feature.FeatureServices;
+import org.trestle.xmpp.feature.ImplementedSpecification;
+import org.trestle.xmpp.feature.IqHandlerScope;
 import org.trestle.xmpp.feature.IqRequest;
-import org.trestle.xmpp.feature.Scope;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.CommitErrors;
 import org.trestle.xmpp.policy.Setting;
@@ -41,15 +41,15 @@ public final class RegisterFeature implements Feature {
     private static final Logger LOG = LoggerFactory.getLogger(RegisterFeature.class);
 
     @Override
-    public FeatureInfo info() {
-        return new FeatureInfo("XEP-0077", "In-Band Registration", "2.4");
+    public ImplementedSpecification info() {
+        return new ImplementedSpecification("XEP-0077", "In-Band Registration", "2.4");
     }
 
     @Override
     public void install(FeatureContext context) {
         FeatureServices services = context.services();
         NewAccounts newAccounts = new NewAccounts(services);
-        context.disco(NAMESPACE, Scope.SERVER);
+        context.disco(NAMESPACE, IqHandlerScope.SERVER);
         context.advertise(
                 Stage.BEFORE_LOGIN,
                 () -> isOpen(services) ? Element.of("register", STREAM_FEATURE).build() : null);
@@ -66,7 +66,7 @@ public final class RegisterFeature implements Feature {
                                         Condition.SERVICE_UNAVAILABLE,
                                         "only the operator of this server can create accounts"))));
         // A request without a recipient is addressed to the sender's own account.
-        for (Scope scope : List.of(Scope.SERVER, Scope.ACCOUNT)) {
+        for (IqHandlerScope scope : List.of(IqHandlerScope.SERVER, IqHandlerScope.ACCOUNT)) {
             context.iq(Iq.Type.GET, "query", NAMESPACE, scope, request -> show(services, request));
             context.iq(Iq.Type.SET, "query", NAMESPACE, scope, request -> change(services, request));
         }
@@ -162,7 +162,7 @@ public final class RegisterFeature implements Feature {
 
     private static boolean isOwn(String username, Jid account) {
         try {
-            return Prepared.username(username).equals(account.local());
+            return CredentialNormalizer.username(username).equals(account.local());
         } catch (IllegalArgumentException failure) {
             return false;
         }
@@ -175,7 +175,7 @@ public final class RegisterFeature implements Feature {
 
     /** Converts a failure into an error that tells the user what to do. */
     static StanzaError toStanzaError(Throwable failed) {
-        Throwable cause = Failures.cause(failed);
+        Throwable cause = FailureCauses.cause(failed);
         if (CommitErrors.isStateFull(cause)) {
             return CommitErrors.error(cause, "");
         }
@@ -223,7 +223,7 @@ public final class RegisterFeature implements Feature {
             }
             String jid;
             try {
-                jid = Prepared.bareJid(username + "@" + domain);
+                jid = CredentialNormalizer.bareJid(username + "@" + domain);
             } catch (IllegalArgumentException illegal) {
                 return done(refusal(
                         request, StanzaError.of(Condition.NOT_ACCEPTABLE, String.valueOf(illegal.getMessage()))));

@@ -4,7 +4,7 @@ import java.net.InetAddress;
 import java.time.Duration;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
-import org.trestle.auth.attempts.AddressKey;
+import org.trestle.auth.attempts.IpRateLimitKey;
 import org.trestle.cluster.time.Timers;
 
 /**
@@ -34,7 +34,7 @@ final class RegistrationRateLimiter {
     /** Counts a registration from the address. Returns false if it exceeds the limit. */
     boolean allows(InetAddress peer) {
         long now = timers.nanos();
-        String key = AddressKey.of(peer);
+        String key = IpRateLimitKey.of(peer);
         if (counts.size() >= MAX_ADDRESSES && !counts.containsKey(key)) {
             counts.values().removeIf(count -> expired(count, now));
             if (counts.size() >= MAX_ADDRESSES) {

@@ -11,7 +11,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.ByteFormat;
+import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.stanza.Presence;
@@ -22,7 +22,7 @@ import org.trestle.xmpp.stanza.Presence;
  * is optional.
  */
 final class RosterCodec {
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
     private static final int LISTED = 1;
     private static final int NAMED = 2;
     private static final int APPROVED = 4;
@@ -88,7 +88,7 @@ final class RosterCodec {
     /**
      * Decodes a roster.
      *
-     * @throws org.trestle.cluster.api.UnreadableException if the bytes are not a roster that this version can read
+     * @throws org.trestle.cluster.api.UnreadableDataException if the bytes are not a roster that this version can read
      */
     static Roster decode(byte[] value) {
         return FORMAT.read(value, in -> {

@@ -3,9 +3,9 @@ package org.trestle.xmpp.feature.roster;
 import org.trestle.xmpp.feature.AccountsOnlyIqHandler;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FeatureInfo;
 import org.trestle.xmpp.feature.FeatureServices;
-import org.trestle.xmpp.feature.Scope;
+import org.trestle.xmpp.feature.ImplementedSpecification;
+import org.trestle.xmpp.feature.IqHandlerScope;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.xml.Element;
 
@@ -22,8 +22,8 @@ public final class RosterFeature implements Feature {
             Element.of("sub", "urn:xmpp:features:pre-approval").build();
 
     @Override
-    public FeatureInfo info() {
-        return new FeatureInfo("RFC 6121", "XMPP: Instant Messaging and Presence", "2011-03");
+    public ImplementedSpecification info() {
+        return new ImplementedSpecification("RFC 6121", "XMPP: Instant Messaging and Presence", "2011-03");
     }
 
     @Override
@@ -33,14 +33,14 @@ public final class RosterFeature implements Feature {
         RosterLimits limits = RosterLimits.DEFAULT;
         RosterStore rosters = new RosterStore(services.cluster().tables(), limits, meters);
         RosterRequestHandler requests = new RosterRequestHandler(services, context.router(), rosters, limits, meters);
-        context.iq(Iq.Type.GET, "query", NAMESPACE, Scope.ACCOUNT, requests::get);
+        context.iq(Iq.Type.GET, "query", NAMESPACE, IqHandlerScope.ACCOUNT, requests::get);
         context.iq(
                 Iq.Type.SET,
                 "query",
                 NAMESPACE,
-                Scope.ACCOUNT,
+                IqHandlerScope.ACCOUNT,
                 new AccountsOnlyIqHandler(services.accounts(), requests::set));
-        context.disco(NAMESPACE, Scope.SERVER);
+        context.disco(NAMESPACE, IqHandlerScope.SERVER);
         context.rosters(account -> RosterRequestHandler.listed(rosters.of(account), null));
         context.advertise(FeatureContext.Stage.AFTER_LOGIN, () -> VERSIONING);
         context.advertise(FeatureContext.Stage.AFTER_LOGIN, () -> PRE_APPROVAL);

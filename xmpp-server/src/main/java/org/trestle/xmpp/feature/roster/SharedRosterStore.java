@@ -8,11 +8,11 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.UnreadableException;
+import org.trestle.cluster.api.UnreadableDataException;
+import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -23,7 +23,7 @@ import org.trestle.xmpp.stanza.StanzaError;
  */
 public final class SharedRosterStore {
     private static final String TABLE = Accounts.DATA_TABLE_PREFIX + "shared-contacts";
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     /** A contact that an account should have. {@code name} is empty if the contact has no display name. */
     public record SharedContact(String name, List<String> groups) {}
@@ -189,7 +189,7 @@ public final class SharedRosterStore {
                         }
                         return grants;
                     });
-        } catch (UnreadableException unreadable) {
+        } catch (UnreadableDataException unreadable) {
             return Map.of();
         }
     }

@@ -12,7 +12,7 @@ import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.ClusterUnavailableException;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.UnreadableException;
+import org.trestle.cluster.api.UnreadableDataException;
 import org.trestle.xmpp.stanza.Presence;
 
 /**
@@ -79,7 +79,7 @@ public record SubscriptionCleaner(Tables tables, Executor executor) {
         Roster roster;
         try {
             roster = RosterCodec.decode(row.value()).withoutNotices();
-        } catch (UnreadableException unreadable) {
+        } catch (UnreadableDataException unreadable) {
             return null; // An unreadable roster is treated as empty everywhere, so it has no subscriptions.
         }
         for (Contact contact : roster.contacts()) {

@@ -14,10 +14,10 @@ import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.LocalDomains;
-import org.trestle.xmpp.session.Availability;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.PresenceExtension;
 import org.trestle.xmpp.session.PresenceRules;
+import org.trestle.xmpp.session.SessionAvailabilityCodec;
 import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaError;
@@ -129,7 +129,7 @@ final class SubscriptionRules implements PresenceRules {
             return;
         }
         for (Binding binding : directory.bindings(account.toString())) {
-            if (Availability.isAvailable(binding)) {
+            if (SessionAvailabilityCodec.isAvailable(binding)) {
                 router.route(
                         Presence.of(Presence.Type.PROBE, session.address(), account.withResource(binding.resource())),
                         session);
@@ -272,7 +272,7 @@ final class SubscriptionRules implements PresenceRules {
         Contact contact = rosters.of(account).roster().contact(from.bare());
         if (contact.state().from()) {
             for (Binding binding : directory.bindings(account.toString())) {
-                if (Availability.isAvailable(binding)) {
+                if (SessionAvailabilityCodec.isAvailable(binding)) {
                     return false;
                 }
             }

@@ -4,8 +4,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.function.ObjIntConsumer;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FeatureInfo;
-import org.trestle.xmpp.feature.Scope;
+import org.trestle.xmpp.feature.ImplementedSpecification;
+import org.trestle.xmpp.feature.IqHandlerScope;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.RouteHooks;
@@ -30,14 +30,14 @@ public final class StanzaIdFeature implements Feature, RouteHooks.Stamper {
     private final UnguessableIds ids = new UnguessableIds();
 
     @Override
-    public FeatureInfo info() {
-        return new FeatureInfo("XEP-0359", "Unique and Stable Stanza IDs", "0.7.0");
+    public ImplementedSpecification info() {
+        return new ImplementedSpecification("XEP-0359", "Unique and Stable Stanza IDs", "0.7.0");
     }
 
     @Override
     public void install(FeatureContext context) {
-        context.disco(NAMESPACE, Scope.SERVER);
-        context.disco(NAMESPACE, Scope.ACCOUNT);
+        context.disco(NAMESPACE, IqHandlerScope.SERVER);
+        context.disco(NAMESPACE, IqHandlerScope.ACCOUNT);
         context.route().stamp(this);
     }
 

@@ -3,8 +3,8 @@ package org.trestle.xmpp.feature.time;
 import java.time.temporal.ChronoUnit;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FeatureInfo;
-import org.trestle.xmpp.feature.Scope;
+import org.trestle.xmpp.feature.ImplementedSpecification;
+import org.trestle.xmpp.feature.IqHandlerScope;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.xml.Element;
 
@@ -13,18 +13,18 @@ public final class TimeFeature implements Feature {
     static final String NAMESPACE = "urn:xmpp:time";
 
     @Override
-    public FeatureInfo info() {
-        return new FeatureInfo("XEP-0202", "Entity Time", "2.0");
+    public ImplementedSpecification info() {
+        return new ImplementedSpecification("XEP-0202", "Entity Time", "2.0");
     }
 
     @Override
     public void install(FeatureContext context) {
-        context.disco(NAMESPACE, Scope.SERVER);
+        context.disco(NAMESPACE, IqHandlerScope.SERVER);
         context.iq(
                 Iq.Type.GET,
                 "time",
                 NAMESPACE,
-                Scope.SERVER,
+                IqHandlerScope.SERVER,
                 request -> request.answer(Element.of("time", NAMESPACE)
                         .child("tzo", "+00:00")
                         .child(

@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FeatureInfo;
 import org.trestle.xmpp.feature.FileServices;
+import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.feature.IqRequest;
 import org.trestle.xmpp.feature.SubdomainService;
 import org.trestle.xmpp.form.DataForm;
@@ -23,8 +23,8 @@ public final class UploadFeature implements Feature {
     private static final String NAMESPACE = FileServices.Uploads.NAMESPACE;
 
     @Override
-    public FeatureInfo info() {
-        return new FeatureInfo("XEP-0363", "HTTP File Upload", "1.1.0");
+    public ImplementedSpecification info() {
+        return new ImplementedSpecification("XEP-0363", "HTTP File Upload", "1.1.0");
     }
 
     @Override

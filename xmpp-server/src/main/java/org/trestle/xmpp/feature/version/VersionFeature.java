@@ -2,8 +2,8 @@ package org.trestle.xmpp.feature.version;
 
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FeatureInfo;
-import org.trestle.xmpp.feature.Scope;
+import org.trestle.xmpp.feature.ImplementedSpecification;
+import org.trestle.xmpp.feature.IqHandlerScope;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.xml.Element;
 
@@ -12,8 +12,8 @@ public final class VersionFeature implements Feature {
     static final String NAMESPACE = "jabber:iq:version";
 
     @Override
-    public FeatureInfo info() {
-        return new FeatureInfo("XEP-0092", "Software Version", "1.1");
+    public ImplementedSpecification info() {
+        return new ImplementedSpecification("XEP-0092", "Software Version", "1.1");
     }
 
     @Override
@@ -22,7 +22,7 @@ public final class VersionFeature implements Feature {
                 .child("name", context.product().name())
                 .child("version", context.product().version())
                 .build();
-        context.iq(Iq.Type.GET, "query", NAMESPACE, Scope.SERVER, request -> request.answer(answer));
-        context.disco(NAMESPACE, Scope.SERVER);
+        context.iq(Iq.Type.GET, "query", NAMESPACE, IqHandlerScope.SERVER, request -> request.answer(answer));
+        context.disco(NAMESPACE, IqHandlerScope.SERVER);
     }
 }

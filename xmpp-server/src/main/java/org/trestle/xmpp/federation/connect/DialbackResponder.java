@@ -7,7 +7,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.trestle.xmpp.federation.policy.DomainPair;
 import org.trestle.xmpp.federation.stream.ServerConnection;
-import org.trestle.xmpp.federation.stream.ServerXml;
+import org.trestle.xmpp.federation.stream.ServerStreamElements;
 import org.trestle.xmpp.stream.ClientHeader;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.xml.Element;
@@ -57,7 +57,7 @@ public final class DialbackResponder {
         if (request.name().equals("verify")) {
             String id = Objects.requireNonNullElse(request.attribute("id"), "");
             boolean valid = context.dialback().isValid(pair, id, request.text());
-            connection.sendXml(ServerXml.dialback("verify", pair, id, valid ? "valid" : "invalid", ""));
+            connection.sendXml(ServerStreamElements.dialback("verify", pair, id, valid ? "valid" : "invalid", ""));
         } else if (++requests > MAX_REQUESTS) {
             connection.fail(StreamError.Condition.POLICY_VIOLATION, "too many dialback requests on one stream");
         } else if (!context.isFederated().test(local) || !context.allows(remote)) {
@@ -86,7 +86,7 @@ public final class DialbackResponder {
                     }
 
                     @Override
-                    public void failed(ConnectionStep step) {
+                    public void failed(ConnectionStepResult step) {
                         objection.complete(Optional.of("dialback failed: " + step.description()));
                     }
                 });
@@ -100,12 +100,12 @@ public final class DialbackResponder {
     }
 
     private void accept(DomainPair pair, Consumer<DomainPair> authenticated) {
-        connection.sendXml(ServerXml.dialback("result", pair, null, "valid", ""));
+        connection.sendXml(ServerStreamElements.dialback("result", pair, null, "valid", ""));
         authenticated.accept(pair);
     }
 
     private void refuse(DomainPair pair, String reason) {
         refused.accept(pair.remote(), reason);
-        connection.sendXml(ServerXml.dialback("result", pair, null, "invalid", ""));
+        connection.sendXml(ServerStreamElements.dialback("result", pair, null, "invalid", ""));
     }
 }

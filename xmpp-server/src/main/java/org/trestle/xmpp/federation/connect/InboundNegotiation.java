@@ -7,7 +7,7 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.federation.policy.DomainPair;
 import org.trestle.xmpp.federation.stream.ServerConnection;
-import org.trestle.xmpp.federation.stream.ServerXml;
+import org.trestle.xmpp.federation.stream.ServerStreamElements;
 import org.trestle.xmpp.stream.ClientHeader;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamError.Condition;
@@ -99,11 +99,14 @@ public final class InboundNegotiation implements ServerConnection.Handler {
      */
     private void offerAuthentication(@Nullable DomainPair valid) {
         certified = valid;
-        String features = "<dialback xmlns='" + ServerXml.DIALBACK_FEATURE + "'/>" + MANAGEMENT;
+        String features = "<dialback xmlns='" + ServerStreamElements.DIALBACK_FEATURE + "'/>" + MANAGEMENT;
         if (valid != null) {
             features += "<mechanisms xmlns='" + Namespaces.SASL + "'><mechanism>EXTERNAL</mechanism></mechanisms>";
         }
-        sendFeatures(mayBeBidirectional() ? features + "<bidi xmlns='" + ServerXml.BIDI_FEATURE + "'/>" : features);
+        sendFeatures(
+                mayBeBidirectional()
+                        ? features + "<bidi xmlns='" + ServerStreamElements.BIDI_FEATURE + "'/>"
+                        : features);
     }
 
     private boolean mayBeBidirectional() {
@@ -128,12 +131,12 @@ public final class InboundNegotiation implements ServerConnection.Handler {
             }
         } else if (tag.is("auth", Namespaces.SASL)) {
             authenticate(child.element());
-        } else if (tag.namespace().equals(ServerXml.DIALBACK)) {
+        } else if (tag.namespace().equals(ServerStreamElements.DIALBACK)) {
             responder.handle(child.element(), pair -> finish(pair, EstablishedStream.DIALBACK, responder));
-        } else if (tag.is("bidi", ServerXml.BIDI) || tag.is("bidi", ServerXml.BIDI_FEATURE)) {
+        } else if (tag.is("bidi", ServerStreamElements.BIDI) || tag.is("bidi", ServerStreamElements.BIDI_FEATURE)) {
             bidirectional = mayBeBidirectional(); // Some servers send <bidi/> in the stream feature's namespace.
         } else if (tag.namespace().equals(Namespaces.STREAM_MANAGEMENT)) {
-            connection.sendXml(ServerXml.management("failed", ""));
+            connection.sendXml(ServerStreamElements.management("failed", ""));
         } else {
             connection.fail(Condition.NOT_AUTHORIZED, "authenticate with SASL EXTERNAL or dialback first");
         }

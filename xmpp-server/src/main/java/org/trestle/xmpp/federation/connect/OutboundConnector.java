@@ -10,12 +10,12 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.net.peer.ConnectionPeer;
-import org.trestle.net.peer.DestinationGuard;
-import org.trestle.xmpp.federation.connect.AddressRace.Candidate;
-import org.trestle.xmpp.federation.connect.ConnectionStep.Kind;
+import org.trestle.net.peer.OutboundAddressPolicy;
+import org.trestle.xmpp.federation.connect.ConnectionStepResult.Kind;
 import org.trestle.xmpp.federation.connect.FederationNetwork.Target;
+import org.trestle.xmpp.federation.connect.HappyEyeballsConnector.Candidate;
 import org.trestle.xmpp.federation.policy.DomainPair;
 import org.trestle.xmpp.federation.policy.DomainRule;
 import org.trestle.xmpp.federation.stream.ServerConnection;
@@ -31,12 +31,12 @@ public final class OutboundConnector {
 
     /** Receives the result of each connection step, and then exactly one call that reports success or failure. */
     public interface Listener {
-        default void step(ConnectionStep step) {}
+        default void step(ConnectionStepResult step) {}
 
         /** The listener must replace the connection's handler or close the connection before it returns. */
         void established(EstablishedStream stream);
 
-        void failed(ConnectionStep step);
+        void failed(ConnectionStepResult step);
     }
 
     /** A dialback key that the domain's authoritative server is asked to verify (XEP-0220 2.2). */
@@ -47,7 +47,7 @@ public final class OutboundConnector {
     private final @Nullable Verification verification;
     private final Listener listener;
     private final List<Candidate> candidates = new ArrayList<>();
-    private ConnectionStep failure;
+    private ConnectionStepResult failure;
     private boolean useExternal = true;
     private boolean useBidirectional;
 
@@ -57,7 +57,7 @@ public final class OutboundConnector {
         this.pair = pair;
         this.verification = verification;
         this.listener = listener;
-        this.failure = ConnectionStep.failed(Kind.DNS, pair.remote() + " has no address");
+        this.failure = ConnectionStepResult.failed(Kind.DNS, pair.remote() + " has no address");
     }
 
     /**
@@ -91,7 +91,7 @@ public final class OutboundConnector {
                         finish(
                                 Kind.DNS,
                                 "cannot look up the SRV records of " + pair.remote() + ": "
-                                        + Failures.cause(failed).getMessage());
+                                        + FailureCauses.cause(failed).getMessage());
                     } else if (found.isEmpty()) {
                         finish(
                                 Kind.ADDRESS,
@@ -104,7 +104,7 @@ public final class OutboundConnector {
     }
 
     private void resolve(List<Target> targets, boolean isStatic) {
-        report(ConnectionStep.done(
+        report(ConnectionStepResult.done(
                 Kind.DNS,
                 (isStatic ? "the static route of " : "DNS for ") + pair.remote() + " names "
                         + targets.stream()
@@ -119,10 +119,10 @@ public final class OutboundConnector {
                         if (failed == null) {
                             addCandidates(target, addresses, isStatic);
                         } else {
-                            report(ConnectionStep.failed(
+                            report(ConnectionStepResult.failed(
                                     Kind.DNS,
                                     "cannot look up " + target.host() + ": "
-                                            + Failures.cause(failed).getMessage()));
+                                            + FailureCauses.cause(failed).getMessage()));
                         }
                         return null;
                     },
@@ -133,12 +133,13 @@ public final class OutboundConnector {
 
     private void addCandidates(Target target, List<InetAddress> addresses, boolean isStatic) {
         if (addresses.isEmpty()) {
-            report(ConnectionStep.failed(Kind.ADDRESS, target.host() + " has no address in DNS"));
+            report(ConnectionStepResult.failed(Kind.ADDRESS, target.host() + " has no address in DNS"));
         }
         for (InetAddress address : addresses) {
             if (!isStatic
-                    && !DestinationGuard.permits(address, context.policy().get().networks())) {
-                report(ConnectionStep.failed(
+                    && !OutboundAddressPolicy.permits(
+                            address, context.policy().get().networks())) {
+                report(ConnectionStepResult.failed(
                         Kind.ADDRESS,
                         target.host() + " has the address " + NetUtil.toAddressString(address)
                                 + ", which is not public"));
@@ -149,7 +150,8 @@ public final class OutboundConnector {
     }
 
     private void race() {
-        new AddressRace(context, candidates, this::report, this::negotiate, () -> listener.failed(failure)).next();
+        new HappyEyeballsConnector(context, candidates, this::report, this::negotiate, () -> listener.failed(failure))
+                .next();
     }
 
     private void negotiate(Candidate candidate, Channel channel) {
@@ -164,7 +166,7 @@ public final class OutboundConnector {
                         useBidirectional,
                         new OutboundNegotiation.Result() {
                             @Override
-                            public void step(ConnectionStep step) {
+                            public void step(ConnectionStepResult step) {
                                 report(step);
                             }
 
@@ -190,7 +192,7 @@ public final class OutboundConnector {
      * Reports a connection step to the listener. Also remembers the failure that occurred latest in the negotiation,
      * because it best explains why the whole attempt failed.
      */
-    private void report(ConnectionStep step) {
+    private void report(ConnectionStepResult step) {
         if (!step.success() && step.kind().compareTo(failure.kind()) >= 0) {
             failure = step;
         }
@@ -198,7 +200,7 @@ public final class OutboundConnector {
     }
 
     private void finish(Kind kind, String description) {
-        report(ConnectionStep.failed(kind, description));
+        report(ConnectionStepResult.failed(kind, description));
         listener.failed(failure);
     }
 }

@@ -8,11 +8,11 @@ import java.util.Optional;
 import java.util.stream.Stream;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
-import org.trestle.xmpp.federation.connect.ConnectionStep.Kind;
+import org.trestle.xmpp.federation.connect.ConnectionStepResult.Kind;
 import org.trestle.xmpp.federation.policy.DomainPair;
 import org.trestle.xmpp.federation.policy.DomainRule;
 import org.trestle.xmpp.federation.stream.ServerConnection;
-import org.trestle.xmpp.federation.stream.ServerXml;
+import org.trestle.xmpp.federation.stream.ServerStreamElements;
 import org.trestle.xmpp.stream.ClientHeader;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.xml.Element;
@@ -26,7 +26,7 @@ final class OutboundNegotiation implements ServerConnection.Handler {
 
     /** Receives the result of each negotiation step, and then exactly one call that reports success or failure. */
     interface Result {
-        void step(ConnectionStep step);
+        void step(ConnectionStepResult step);
 
         void established(EstablishedStream stream);
 
@@ -122,7 +122,7 @@ final class OutboundNegotiation implements ServerConnection.Handler {
             fail(Kind.TLS, "the server does not offer STARTTLS, and this server requires encryption");
         } else if (state == State.ENCRYPTED && isFeatures) {
             SSLSession session = Objects.requireNonNull(connection.tlsSession());
-            result.step(ConnectionStep.done(
+            result.step(ConnectionStepResult.done(
                     Kind.TLS, "negotiated " + session.getProtocol() + " with " + session.getCipherSuite()));
             connection.await(
                     context.objection(connection.certificates(), pair.remote()),
@@ -132,12 +132,12 @@ final class OutboundNegotiation implements ServerConnection.Handler {
             connection.restart();
             sendHeader();
         } else if (state == State.EXTERNAL) {
-            connection.close(null, ServerXml.describe(element));
+            connection.close(null, ServerStreamElements.describe(element));
         } else if (state == State.AUTHENTICATED && isFeatures) {
             offersManagement = element.child("sm", Namespaces.STREAM_MANAGEMENT) != null;
             finish(EstablishedStream.EXTERNAL);
         } else if (state == State.DIALBACK
-                && element.is(verification == null ? "result" : "verify", ServerXml.DIALBACK)) {
+                && element.is(verification == null ? "result" : "verify", ServerStreamElements.DIALBACK)) {
             handleDialbackResult(element);
         }
     }
@@ -148,34 +148,35 @@ final class OutboundNegotiation implements ServerConnection.Handler {
             fail(Kind.CERTIFICATE, objection.get());
             return;
         }
-        result.step(ConnectionStep.done(
+        result.step(ConnectionStepResult.done(
                 Kind.CERTIFICATE,
                 objection
                         .map(text -> text + "; the rule for " + rule.domain() + " accepts any certificate")
                         .orElse("the certificate is valid for " + pair.remote())));
         if (verification != null) {
             state = State.DIALBACK;
-            connection.sendXml(ServerXml.dialback("verify", pair, verification.streamId(), null, verification.key()));
+            connection.sendXml(
+                    ServerStreamElements.dialback("verify", pair, verification.streamId(), null, verification.key()));
         } else if (useExternal && offersExternal(features)) {
             // Request a bidirectional stream only if the peer's certificate is valid. Nothing else authenticates the
             // stanzas that the peer sends on this stream.
             bidirectional = useBidirectional
                     && objection.isEmpty()
                     && rule.bidirectional()
-                    && (features.child("bidi", ServerXml.BIDI_FEATURE) != null
-                            || features.child("bidi", ServerXml.BIDI) != null);
+                    && (features.child("bidi", ServerStreamElements.BIDI_FEATURE) != null
+                            || features.child("bidi", ServerStreamElements.BIDI) != null);
             state = State.EXTERNAL;
-            connection.sendXml(
-                    (bidirectional ? "<bidi xmlns='" + ServerXml.BIDI + "'/>" : "") + "<auth xmlns='" + Namespaces.SASL
-                            + "' mechanism='EXTERNAL'>"
-                            + Base64.getEncoder().encodeToString(pair.local().getBytes(StandardCharsets.UTF_8))
-                            + "</auth>");
+            connection.sendXml((bidirectional ? "<bidi xmlns='" + ServerStreamElements.BIDI + "'/>" : "")
+                    + "<auth xmlns='" + Namespaces.SASL
+                    + "' mechanism='EXTERNAL'>"
+                    + Base64.getEncoder().encodeToString(pair.local().getBytes(StandardCharsets.UTF_8))
+                    + "</auth>");
         } else {
             // Try dialback even if the stream features do not list it. Older servers announce it only by a namespace
             // declaration.
             offersManagement = features.child("sm", Namespaces.STREAM_MANAGEMENT) != null;
             state = State.DIALBACK;
-            connection.sendXml(ServerXml.dialback(
+            connection.sendXml(ServerStreamElements.dialback(
                     "result", pair, null, null, context.dialback().generate(pair, streamId)));
         }
     }
@@ -199,7 +200,7 @@ final class OutboundNegotiation implements ServerConnection.Handler {
                     "dialback failed: "
                             + (element.firstChild() == null
                                     ? "the key was not confirmed"
-                                    : ServerXml.describe(element)));
+                                    : ServerStreamElements.describe(element)));
         }
     }
 
@@ -207,7 +208,7 @@ final class OutboundNegotiation implements ServerConnection.Handler {
         state = State.FINISHED;
         connection.cancelDeadline();
         connection.authenticated();
-        result.step(ConnectionStep.done(
+        result.step(ConnectionStepResult.done(
                 Kind.AUTHENTICATION,
                 pair.remote() + " has accepted " + pair.local() + " by " + mechanism
                         + (offersManagement ? ", and offers" : ", and does not offer") + " stream management"));
@@ -216,7 +217,7 @@ final class OutboundNegotiation implements ServerConnection.Handler {
 
     private void fail(Kind kind, String description) {
         state = State.FINISHED;
-        result.step(ConnectionStep.failed(kind, description));
+        result.step(ConnectionStepResult.failed(kind, description));
         connection.close(
                 kind == Kind.AUTHENTICATION
                         ? null
@@ -241,8 +242,8 @@ final class OutboundNegotiation implements ServerConnection.Handler {
         // the latest step is shown as the cause, and that should be a failure of the retry.
         result.step(
                 refusedExternal
-                        ? ConnectionStep.failed(Kind.TLS, "SASL EXTERNAL failed: " + reason + "; trying dialback")
-                        : ConnectionStep.failed(kind, reason));
+                        ? ConnectionStepResult.failed(Kind.TLS, "SASL EXTERNAL failed: " + reason + "; trying dialback")
+                        : ConnectionStepResult.failed(kind, reason));
         result.failed(refusedExternal);
     }
 }

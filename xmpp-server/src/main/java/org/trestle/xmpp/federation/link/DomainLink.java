@@ -129,7 +129,7 @@ final class DomainLink {
         if (sender == null && owner != null && relayUntilNanos - services.federation.nanos() > 0) {
             // Relay the stanza to the new owner at once. The forwarding node is briefly holding back its later stanzas,
             // and this one must arrive before them.
-            services.cluster.bus().sendOrQueue(owner.node(), LinkFrame.APPEND.with(stanza));
+            services.cluster.bus().sendOrQueue(owner.node(), FederationFrameType.APPEND.with(stanza));
         } else {
             submit(stanza, null);
         }
@@ -172,7 +172,7 @@ final class DomainLink {
         }
         NodeBus.SendResult result = services.cluster
                 .bus()
-                .sendOrQueue(Objects.requireNonNull(owner).node(), LinkFrame.FORWARD.with(stanza));
+                .sendOrQueue(Objects.requireNonNull(owner).node(), FederationFrameType.FORWARD.with(stanza));
         if (result == NodeBus.SendResult.UNREACHABLE) {
             services.bounce(stanza, LinkServices.QUEUE_FULL);
         } else if (result == NodeBus.SendResult.CONGESTED && source != null) {
@@ -356,8 +356,8 @@ final class DomainLink {
     /**
      * Applies a replication frame from the link's owner. The caller has already read the link's key from {@code in}.
      */
-    void replicate(NodeId from, LinkFrame kind, ByteBuf in) {
-        if (kind == LinkFrame.RESET && sender == null) {
+    void replicate(NodeId from, FederationFrameType kind, ByteBuf in) {
+        if (kind == FederationFrameType.RESET && sender == null) {
             dropReplica();
             replica = new OutboundQueue(services.budget);
             replica.readState(in);

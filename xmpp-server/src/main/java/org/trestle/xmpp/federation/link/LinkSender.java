@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.time.Timers;
-import org.trestle.xmpp.federation.connect.ConnectionStep;
+import org.trestle.xmpp.federation.connect.ConnectionStepResult;
 import org.trestle.xmpp.federation.connect.EstablishedStream;
 import org.trestle.xmpp.federation.connect.OutboundConnector;
 import org.trestle.xmpp.federation.policy.DomainPair;
@@ -37,8 +37,8 @@ final class LinkSender {
     private final BooleanSupplier keptAlive;
     private final Supplier<@Nullable ServerSession> reverseStream;
     private @Nullable ServerSession session;
-    private @Nullable StreamWriter writer;
-    private @Nullable ConnectionStep failure;
+    private @Nullable OutboundQueueWriter writer;
+    private @Nullable ConnectionStepResult failure;
     private long failingSinceNanos;
     private long connectedNanos;
     private Duration retryDelay = FIRST_RETRY_DELAY;
@@ -157,7 +157,7 @@ final class LinkSender {
         }
 
         @Override
-        public void failed(ConnectionStep step) {
+        public void failed(ConnectionStepResult step) {
             connecting = false;
             services.federation.meters().count(Event.CONNECT_FAILED);
             if (session == null && !stopped) {
@@ -234,7 +234,7 @@ final class LinkSender {
         hasConnected = true;
         connectedNanos = services.federation.nanos();
         services.unreachable.remove(pair);
-        writer = new StreamWriter(services, ready, queue, replicator);
+        writer = new OutboundQueueWriter(services, ready, queue, replicator);
         if (handingOver) {
             writer.stop();
         }
@@ -260,7 +260,7 @@ final class LinkSender {
             retryDelay = FIRST_RETRY_DELAY;
             services.federation.execute(this::connect);
         } else {
-            handleFailure(ConnectionStep.failed(ConnectionStep.Kind.STREAM, reason));
+            handleFailure(ConnectionStepResult.failed(ConnectionStepResult.Kind.STREAM, reason));
         }
     }
 
@@ -274,7 +274,7 @@ final class LinkSender {
         return last;
     }
 
-    private void handleFailure(ConnectionStep step) {
+    private void handleFailure(ConnectionStepResult step) {
         if (failure == null) {
             failingSinceNanos = services.federation.nanos();
             LOG.info("federation link from {} to {} is down: {}", pair.local(), pair.remote(), step.description());
@@ -293,7 +293,7 @@ final class LinkSender {
         }
     }
 
-    private StanzaError error(ConnectionStep step) {
+    private StanzaError error(ConnectionStepResult step) {
         return StanzaError.of(
                 step.kind().isTemporary()
                         ? StanzaError.Condition.REMOTE_SERVER_TIMEOUT
@@ -368,7 +368,8 @@ final class LinkSender {
                     .takeWhile(stanza -> now - stanza.queuedNanos() > timeout)
                     .count();
             bounceOldest(
-                    expired, error(failure == null ? ConnectionStep.failed(ConnectionStep.Kind.TCP, "") : failure));
+                    expired,
+                    error(failure == null ? ConnectionStepResult.failed(ConnectionStepResult.Kind.TCP, "") : failure));
             if (failure != null && now - failingSinceNanos > timeout && keptAlive.getAsBoolean()) {
                 services.unreachable.add(pair);
             }
@@ -452,7 +453,7 @@ final class LinkSender {
     }
 
     @Nullable
-    ConnectionStep failure() {
+    ConnectionStepResult failure() {
         return failure;
     }
 }

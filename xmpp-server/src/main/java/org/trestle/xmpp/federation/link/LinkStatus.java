@@ -1,7 +1,7 @@
 package org.trestle.xmpp.federation.link;
 
 import org.jspecify.annotations.Nullable;
-import org.trestle.xmpp.federation.connect.ConnectionStep;
+import org.trestle.xmpp.federation.connect.ConnectionStepResult;
 import org.trestle.xmpp.federation.policy.DomainPair;
 
 /**
@@ -14,4 +14,4 @@ public record LinkStatus(
         boolean connected,
         int queuedStanzas,
         long queuedBytes,
-        @Nullable ConnectionStep failure) {}
+        @Nullable ConnectionStepResult failure) {}

@@ -26,7 +26,7 @@ import org.trestle.cluster.budget.NodeMemory;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.Resource;
 import org.trestle.cluster.budget.TaskMonitor;
-import org.trestle.xmpp.endpoint.RemoteDomains;
+import org.trestle.xmpp.endpoint.FederationGateway;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.endpoint.duplicate.StanzaOrigin;
 import org.trestle.xmpp.federation.policy.DomainPair;
@@ -34,7 +34,7 @@ import org.trestle.xmpp.federation.policy.FederationLimit;
 import org.trestle.xmpp.federation.policy.FederationPolicy;
 import org.trestle.xmpp.federation.session.FederationServices;
 import org.trestle.xmpp.federation.session.ServerSession;
-import org.trestle.xmpp.federation.stream.ServerXml;
+import org.trestle.xmpp.federation.stream.ServerStreamElements;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.session.ClientSession;
@@ -43,10 +43,10 @@ import org.trestle.xmpp.stanza.StanzaCodec;
 import org.trestle.xmpp.stanza.StanzaError;
 
 /**
- * The outbound links as this node sees them. The methods of {@link RemoteDomains} are thread-safe, and everything else is
+ * The outbound links as this node sees them. The methods of {@link FederationGateway} are thread-safe, and everything else is
  * confined to the event loop of federation.
  */
-public final class OutboundLinks implements RemoteDomains {
+public final class OutboundLinks implements FederationGateway {
     private static final Logger LOG = LoggerFactory.getLogger(OutboundLinks.class);
     private static final int HEAP_PERCENT = 5;
 
@@ -66,7 +66,7 @@ public final class OutboundLinks implements RemoteDomains {
 
     private static final StanzaError TOO_LARGE = StanzaError.of(
             StanzaError.Condition.POLICY_VIOLATION,
-            "other servers accept stanzas of at most " + ServerXml.MAX_STANZA_BYTES + " bytes");
+            "other servers accept stanzas of at most " + ServerStreamElements.MAX_STANZA_BYTES + " bytes");
     private static final StanzaError ANONYMOUS =
             StanzaError.of(StanzaError.Condition.NOT_ALLOWED, "anonymous users and guests cannot reach other servers");
     private static final StanzaError TOO_MANY_LINKS = StanzaError.of(
@@ -187,7 +187,7 @@ public final class OutboundLinks implements RemoteDomains {
         Jid from = stanza.from();
         DomainPair pair = from == null ? null : DomainPair.ofOutbound(stanza);
         if (from == null || pair == null || !isAllowed(pair)) {
-            return RemoteDomains.notReachable(stanza);
+            return FederationGateway.notReachable(stanza);
         }
         boolean isSendersOwn =
                 source instanceof ClientSession session && session.address().equals(from);
@@ -215,7 +215,7 @@ public final class OutboundLinks implements RemoteDomains {
                     : new QueuedStanza(stanza, sequenceId, number, 0, federation.nanos());
             DomainLink link = closed ? null : admit(pair, from);
             if (link == null) {
-                services.bounce(queued, closed ? RemoteDomains.notReachable(stanza) : TOO_MANY_LINKS);
+                services.bounce(queued, closed ? FederationGateway.notReachable(stanza) : TOO_MANY_LINKS);
             } else {
                 link.submit(queued, source);
             }
@@ -226,7 +226,7 @@ public final class OutboundLinks implements RemoteDomains {
     private static boolean isTooLarge(Stanza stanza) {
         // A character of an attribute can grow sixfold when it is escaped.
         return stanza.payload().length + 6 * (length(stanza.id()) + length(stanza.lang())) + MAX_ADDRESS_BYTES
-                > ServerXml.MAX_STANZA_BYTES;
+                > ServerStreamElements.MAX_STANZA_BYTES;
     }
 
     private static int length(@Nullable String text) {
@@ -262,11 +262,11 @@ public final class OutboundLinks implements RemoteDomains {
 
     @Override
     public void receive(NodeId from, ByteBuf frame, boolean senderLost) {
-        LinkFrame kind = LinkFrame.read(frame);
-        if (kind == LinkFrame.FORWARD || kind == LinkFrame.APPEND) {
+        FederationFrameType kind = FederationFrameType.read(frame);
+        if (kind == FederationFrameType.FORWARD || kind == FederationFrameType.APPEND) {
             QueuedStanza stanza = QueuedStanza.read(frame, federation.nanos());
             DomainPair pair = DomainPair.ofOutbound(stanza.stanza());
-            if (kind == LinkFrame.APPEND) {
+            if (kind == FederationFrameType.APPEND) {
                 execute(() -> link(pair).replicateAppend(from, stanza));
             } else if (!senderLost) {
                 // Stanzas forwarded by a lost node are dropped, because its clients will resend them.
@@ -276,7 +276,7 @@ public final class OutboundLinks implements RemoteDomains {
             String key = StanzaCodec.text(frame);
             ByteBuf rest = Unpooled.wrappedBuffer(ByteBufUtil.getBytes(frame));
             execute(() -> {
-                if (kind == LinkFrame.COUNT) {
+                if (kind == FederationFrameType.COUNT) {
                     federation.counts().record(key, rest.readInt());
                 } else {
                     link(DomainPair.ofKey(key)).replicate(from, kind, rest);
@@ -287,7 +287,7 @@ public final class OutboundLinks implements RemoteDomains {
 
     @Override
     public void returned(ByteBuf frame) {
-        if (LinkFrame.read(frame) != LinkFrame.FORWARD) {
+        if (FederationFrameType.read(frame) != FederationFrameType.FORWARD) {
             return; // Undelivered replication frames are dropped; a new standby gets the whole queue.
         }
         QueuedStanza stanza = QueuedStanza.read(frame, federation.nanos());

@@ -38,19 +38,19 @@ final class QueueReplicator {
     void resynchronize() {
         NodeId standby = services.standby.node();
         if (replica != null && !replica.equals(standby)) {
-            services.cluster.bus().send(replica, LinkFrame.DROP.about(key));
+            services.cluster.bus().send(replica, FederationFrameType.DROP.about(key));
         }
         replica = standby;
         if (standby == null) {
             return;
         }
-        ByteBuf state = LinkFrame.RESET.about(key);
+        ByteBuf state = FederationFrameType.RESET.about(key);
         queue.writeState(state);
         send(state);
         queue.presences().senders().forEach(this::sendPresences);
         for (QueuedStanza stanza : queue.stanzas().all()) {
             if (hasReplica()) {
-                send(LinkFrame.APPEND.with(stanza));
+                send(FederationFrameType.APPEND.with(stanza));
             }
         }
     }
@@ -58,7 +58,7 @@ final class QueueReplicator {
     private void sendPresences(FullJid sender) {
         List<Jid> recipients = queue.presences().recipientsOf(sender);
         for (int i = 0; i < recipients.size(); i += RECIPIENTS_PER_FRAME) {
-            ByteBuf frame = LinkFrame.PRESENCE.about(key);
+            ByteBuf frame = FederationFrameType.PRESENCE.about(key);
             StanzaCodec.text(frame, sender.toString());
             recipients
                     .subList(i, Math.min(recipients.size(), i + RECIPIENTS_PER_FRAME))
@@ -78,31 +78,31 @@ final class QueueReplicator {
     void append(QueuedStanza stanza) {
         queue.append(stanza);
         if (hasReplica()) {
-            send(LinkFrame.APPEND.with(stanza));
+            send(FederationFrameType.APPEND.with(stanza));
         }
     }
 
     void trim(int count) {
         queue.trim(count);
         if (hasReplica()) {
-            send(LinkFrame.TRIM.about(key).writeInt(count));
+            send(FederationFrameType.TRIM.about(key).writeInt(count));
         }
     }
 
     void startStream(@Nullable String resumptionId) {
         queue.startStream(resumptionId);
-        ByteBuf frame = LinkFrame.STREAM.about(key);
+        ByteBuf frame = FederationFrameType.STREAM.about(key);
         StanzaCodec.text(frame, Objects.requireNonNullElse(resumptionId, ""));
         send(frame);
     }
 
     /** Runs {@code task} when the standby has all changes so far. */
     void whenReplicated(Runnable task) {
-        services.standby.send(LinkFrame.TRIM.about(key).writeInt(0), task);
+        services.standby.send(FederationFrameType.TRIM.about(key).writeInt(0), task);
     }
 
     void handOver() {
-        send(LinkFrame.HAND_OVER.about(key));
+        send(FederationFrameType.HAND_OVER.about(key));
     }
 
     /**

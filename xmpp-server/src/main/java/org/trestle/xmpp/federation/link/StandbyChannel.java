@@ -72,6 +72,6 @@ public final class StandbyChannel {
 
     /** Replicates the handled count of an inbound stream; see {@link HandledCounts.Replication}. */
     public void replicateCount(String key, int count, Runnable task) {
-        send(LinkFrame.COUNT.about(key).writeInt(count), task);
+        send(FederationFrameType.COUNT.about(key).writeInt(count), task);
     }
 }

@@ -2,7 +2,7 @@ package org.trestle.xmpp.federation.policy;
 
 import io.netty.util.NetUtil;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.ByteFormat;
+import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * The settings for one remote domain. They also apply to its subdomains, unless those have a rule of their own.
@@ -13,7 +13,7 @@ import org.trestle.cluster.api.ByteFormat;
  */
 public record DomainRule(
         String domain, boolean allowed, @Nullable Route route, boolean verifyCertificate, boolean bidirectional) {
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     /** A static route. Its host may have a private address, because an operator has named it. */
     public record Route(String host, int port, boolean directTls) {

@@ -19,9 +19,11 @@ public final class InboundLimiter {
     /** A peer may send this many seconds' worth of its rate at once. */
     private static final int BURST_SECONDS = 4;
 
-    private record Usage(ByteRateMeter rate, ByteRateMeter stored) {
+    private record Usage(ByteRateLimiter rate, ByteRateLimiter stored) {
         Usage(long now) {
-            this(new ByteRateMeter(Duration.ofSeconds(BURST_SECONDS), now), new ByteRateMeter(Duration.ofDays(1), now));
+            this(
+                    new ByteRateLimiter(Duration.ofSeconds(BURST_SECONDS), now),
+                    new ByteRateLimiter(Duration.ofDays(1), now));
         }
     }
 
@@ -50,7 +52,7 @@ public final class InboundLimiter {
 
     /** Charges received bytes, and returns how long to stop reading from the peer, in nanoseconds. */
     long received(String domain, int bytes, long now) {
-        ByteRateMeter own = usage(domain, now).rate();
+        ByteRateLimiter own = usage(domain, now).rate();
         FederationPolicy current = policy.get();
         long delay = Math.max(
                 own.delayNanos(bytes, ((long) current.limit(FederationLimit.RATE_KIB) << 10) * BURST_SECONDS, now),
@@ -69,7 +71,7 @@ public final class InboundLimiter {
      * if it would exceed a quota.
      */
     boolean admitsStored(String domain, int bytes, long now) {
-        ByteRateMeter own = usage(domain, now).stored();
+        ByteRateLimiter own = usage(domain, now).stored();
         FederationPolicy current = policy.get();
         if (own.delayNanos(bytes, (long) current.limit(FederationLimit.STORED_MIB) << 20, now) > 0
                 || total.stored().delayNanos(bytes, (long) current.limit(FederationLimit.TOTAL_STORED_MIB) << 20, now)

@@ -8,9 +8,9 @@ import org.trestle.auth.keys.Hmac;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.EndpointContext;
-import org.trestle.xmpp.endpoint.OrderedSender;
-import org.trestle.xmpp.endpoint.RemoteDomains;
-import org.trestle.xmpp.endpoint.order.SenderOrder;
+import org.trestle.xmpp.endpoint.EndpointOrderingAdapter;
+import org.trestle.xmpp.endpoint.FederationGateway;
+import org.trestle.xmpp.endpoint.order.SenderStanzaSequencer;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.XmppStream;
@@ -21,16 +21,17 @@ import org.trestle.xmpp.stream.XmppStream;
  */
 final class RemoteSender extends Endpoint {
     private final Jid address;
-    private final InboundStanzas stanzas;
+    private final InboundStanzaHandler stanzas;
     private final boolean numbered;
-    private final SenderOrder order =
-            new SenderOrder(new OrderedSender(this, stanza -> context().router().route(stanza, this)));
+    private final SenderStanzaSequencer order = new SenderStanzaSequencer(
+            new EndpointOrderingAdapter(this, stanza -> context().router().route(stanza, this)));
 
     /**
      * @param numbered whether stanzas carry the stream's sequence numbers. It is false for stanzas to services, because
      *     services track sequence numbers per sender, whereas a stream numbers the stanzas of all its senders together.
      */
-    RemoteSender(Jid address, boolean numbered, InboundStanzas stanzas, XmppStream stream, EndpointContext context) {
+    RemoteSender(
+            Jid address, boolean numbered, InboundStanzaHandler stanzas, XmppStream stream, EndpointContext context) {
         super(sessionId(address), Priority.ANONYMOUS, stream, context);
         this.address = address;
         this.numbered = numbered;
@@ -43,7 +44,7 @@ final class RemoteSender extends Endpoint {
      */
     private static String sessionId(Jid address) {
         byte[] hash = Hmac.of("HmacSHA256", new byte[1], address.toString().getBytes(StandardCharsets.UTF_8));
-        return RemoteDomains.SESSION_PREFIX + Base64.getUrlEncoder().encodeToString(Arrays.copyOf(hash, 18));
+        return FederationGateway.SESSION_PREFIX + Base64.getUrlEncoder().encodeToString(Arrays.copyOf(hash, 18));
     }
 
     @Override
@@ -58,7 +59,7 @@ final class RemoteSender extends Endpoint {
 
     @Override
     public int sequenceNumber() {
-        SenderOrder.DeferredStanza deferred = order.current();
+        SenderStanzaSequencer.DeferredStanza deferred = order.current();
         if (deferred != null) {
             return deferred.sequenceNumber();
         }
@@ -66,7 +67,7 @@ final class RemoteSender extends Endpoint {
     }
 
     @Override
-    public SenderOrder order() {
+    public SenderStanzaSequencer order() {
         return order;
     }
 
@@ -82,7 +83,7 @@ final class RemoteSender extends Endpoint {
 
     @Override
     public void deferAckUntil(CompletionStage<?> written) {
-        SenderOrder.DeferredStanza deferred = order.current();
+        SenderStanzaSequencer.DeferredStanza deferred = order.current();
         if (deferred == null) {
             stanzas.deferAckUntil(written);
         } else {
@@ -112,7 +113,8 @@ final class RemoteSender extends Endpoint {
 
     @Override
     protected void onClosed() {
-        // No cleanup is needed. Only InboundStanzas refers to a remote sender, and it replaces a closed one on the next
+        // No cleanup is needed. Only InboundStanzaHandler refers to a remote sender, and it replaces a closed one on
+        // the next
         // stanza.
     }
 }

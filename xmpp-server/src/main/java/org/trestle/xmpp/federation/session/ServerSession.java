@@ -12,7 +12,7 @@ import org.trestle.xmpp.federation.connect.DialbackResponder;
 import org.trestle.xmpp.federation.connect.EstablishedStream;
 import org.trestle.xmpp.federation.session.FederationMeters.Event;
 import org.trestle.xmpp.federation.stream.ServerConnection;
-import org.trestle.xmpp.federation.stream.ServerXml;
+import org.trestle.xmpp.federation.stream.ServerStreamElements;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamError.Condition;
@@ -71,7 +71,7 @@ public final class ServerSession implements ServerConnection.Handler {
     private final FederationServices services;
     private final EstablishedStream stream;
     private final ServerConnection connection;
-    private final InboundStanzas inbound;
+    private final InboundStanzaHandler inbound;
     private final Instant since;
     private @Nullable DialbackResponder dialback;
     private @Nullable Listener listener;
@@ -91,7 +91,7 @@ public final class ServerSession implements ServerConnection.Handler {
         this.services = services;
         this.stream = stream;
         this.connection = stream.connection();
-        this.inbound = new InboundStanzas(services, connection, stream.pair());
+        this.inbound = new InboundStanzaHandler(services, connection, stream.pair());
         this.since = services.endpoints().timers().now();
         this.receivedNanos = services.nanos();
         this.keepAliveNanos = receivedNanos;
@@ -129,8 +129,8 @@ public final class ServerSession implements ServerConnection.Handler {
         resumptionId = previousId;
         connection.await(services.counts().claim(key(previousId)), count -> {
             inbound.startCounting("", count.orElse(0), false);
-            connection.sendXml(
-                    ServerXml.management("resume", ServerXml.attribute("previd", previousId) + count(count.orElse(0))));
+            connection.sendXml(ServerStreamElements.management(
+                    "resume", ServerStreamElements.attribute("previd", previousId) + count(count.orElse(0))));
         });
     }
 
@@ -142,7 +142,7 @@ public final class ServerSession implements ServerConnection.Handler {
     private void requestManagement() {
         management = Management.ENABLING;
         resumptionId = null;
-        connection.sendXml(ServerXml.management("enable", " resume='true'"));
+        connection.sendXml(ServerStreamElements.management("enable", " resume='true'"));
     }
 
     private String key(String id) {
@@ -163,7 +163,7 @@ public final class ServerSession implements ServerConnection.Handler {
         StartTag tag = child.tag();
         if (tag.namespace().equals(Namespaces.STREAM_MANAGEMENT)) {
             handleManagement(tag);
-        } else if (dialback != null && tag.namespace().equals(ServerXml.DIALBACK)) {
+        } else if (dialback != null && tag.namespace().equals(ServerStreamElements.DIALBACK)) {
             dialback.handle(child.element(), pair -> inbound.authorize(pair.remote()));
         } else if (!tag.is("features", Namespaces.STREAM)) {
             offerReverseDirection();
@@ -225,7 +225,7 @@ public final class ServerSession implements ServerConnection.Handler {
 
     private void enable(boolean resumable) {
         if (!resumable) {
-            connection.sendXml(ServerXml.management("enabled", ""));
+            connection.sendXml(ServerStreamElements.management("enabled", ""));
             startManagement(null, 0, 0, false);
             return;
         }
@@ -236,7 +236,8 @@ public final class ServerSession implements ServerConnection.Handler {
         services.counts().replicate(key(id), 0, () -> replicated.complete(true));
         connection.deadline(NEGOTIATION_TIMEOUT, "the cluster did not answer; connect again");
         connection.await(replicated, done -> {
-            connection.sendXml(ServerXml.management("enabled", " resume='true'" + ServerXml.attribute("id", id)));
+            connection.sendXml(ServerStreamElements.management(
+                    "enabled", " resume='true'" + ServerStreamElements.attribute("id", id)));
             startManagement(id, 0, 0, false);
         });
     }
@@ -248,8 +249,8 @@ public final class ServerSession implements ServerConnection.Handler {
                         + Namespaces.STANZA_ERRORS + "'/></failed>");
             } else {
                 services.counts().replicate(key(id), count.get(), () -> {});
-                connection.sendXml(
-                        ServerXml.management("resumed", ServerXml.attribute("previd", id) + count(count.get())));
+                connection.sendXml(ServerStreamElements.management(
+                        "resumed", ServerStreamElements.attribute("previd", id) + count(count.get())));
                 startManagement(id, count.get(), peerCount, true);
             }
         });
@@ -310,7 +311,7 @@ public final class ServerSession implements ServerConnection.Handler {
     private void acknowledge(Runnable then) {
         int handled = inbound.received();
         Runnable answer = () -> {
-            connection.sendXml(ServerXml.management("a", count(handled)));
+            connection.sendXml(ServerStreamElements.management("a", count(handled)));
             then.run();
         };
         inbound.whenSafe(
@@ -341,7 +342,7 @@ public final class ServerSession implements ServerConnection.Handler {
     }
 
     public void requestAcknowledgement() {
-        connection.sendXml(ServerXml.management("r", ""));
+        connection.sendXml(ServerStreamElements.management("r", ""));
     }
 
     public boolean isWritable() {

@@ -9,11 +9,11 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import javax.net.ssl.SSLException;
 import org.jspecify.annotations.Nullable;
-import org.trestle.net.HostNames;
-import org.trestle.net.PortTls;
+import org.trestle.net.PortTlsContextSupplier;
 import org.trestle.net.ServerIdentity;
-import org.trestle.net.ServerKeys;
 import org.trestle.net.ServerTls;
+import org.trestle.net.SniKeyManager;
+import org.trestle.net.SubjectAltNames;
 import org.trestle.xmpp.federation.policy.DomainPair;
 
 /**
@@ -33,23 +33,24 @@ public final class FederationTls {
      */
     private static final int MAX_CLIENT_CONTEXTS = 256;
 
-    private final ServerKeys keys;
+    private final SniKeyManager keys;
     private final ServerTls.Provider provider;
     private final Map<ServerIdentity, SslContext> clients = new ConcurrentHashMap<>();
-    private volatile @Nullable PortTls server;
+    private volatile @Nullable PortTlsContextSupplier server;
 
     /** Creates no context yet, so that federation costs nothing while it is off. */
-    public FederationTls(ServerKeys keys, ServerTls.Provider provider) {
+    public FederationTls(SniKeyManager keys, ServerTls.Provider provider) {
         this.keys = keys;
         this.provider = provider;
     }
 
     /** Returns the context for accepted connections. */
     public SslContext serverContext() {
-        PortTls current = server;
+        PortTlsContextSupplier current = server;
         if (current == null) {
             try {
-                current = new PortTls(keys, provider, chosen -> ServerTls.acceptingAnyClient(keys, chosen, ALPN));
+                current = new PortTlsContextSupplier(
+                        keys, provider, chosen -> ServerTls.acceptingAnyClient(keys, chosen, ALPN));
             } catch (SSLException unusable) {
                 throw new IllegalStateException("cannot initialize TLS: " + unusable.getMessage(), unusable);
             }
@@ -78,7 +79,7 @@ public final class FederationTls {
                 throw new IllegalStateException("cannot initialize TLS: " + unusable.getMessage(), unusable);
             }
         });
-        return context.newHandler(ByteBufAllocator.DEFAULT, HostNames.ascii(pair.remote()), DEFAULT_PORT);
+        return context.newHandler(ByteBufAllocator.DEFAULT, SubjectAltNames.ascii(pair.remote()), DEFAULT_PORT);
     }
 
     /** Returns the certificate chain that this server presents for a local domain. */

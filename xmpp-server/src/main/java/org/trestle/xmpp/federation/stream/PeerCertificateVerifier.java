@@ -30,8 +30,8 @@ import org.bouncycastle.asn1.x509.GeneralNames;
 import org.bouncycastle.asn1.x509.OtherName;
 import org.bouncycastle.cert.jcajce.JcaX509CertificateHolder;
 import org.jspecify.annotations.Nullable;
-import org.trestle.net.HostNames;
-import org.trestle.net.ServerTrust;
+import org.trestle.net.RemoteServerTrustManager;
+import org.trestle.net.SubjectAltNames;
 
 /**
  * Decides whether a certificate identifies a server's domain (RFC 6120 13.7.2). A certificate that has only the
@@ -75,10 +75,12 @@ public final class PeerCertificateVerifier {
                     "the certificate is not valid before " + leaf.getNotBefore().toInstant());
         }
         try {
-            if (!HostNames.covers(leaf, domain) && !hasXmppName(leaf, domain)) {
+            if (!SubjectAltNames.covers(leaf, domain) && !hasXmppName(leaf, domain)) {
                 return Optional.of("the certificate is not for " + domain + " but for "
-                        + ServerXml.printable(
-                                HostNames.of(leaf).isEmpty() ? "no host name" : String.join(", ", HostNames.of(leaf))));
+                        + ServerStreamElements.printable(
+                                SubjectAltNames.of(leaf).isEmpty()
+                                        ? "no host name"
+                                        : String.join(", ", SubjectAltNames.of(leaf))));
             }
             List<String> purposes = leaf.getExtendedKeyUsage();
             if (purposes != null && Collections.disjoint(purposes, PURPOSES)) {
@@ -88,7 +90,8 @@ public final class PeerCertificateVerifier {
             return Optional.empty();
         } catch (GeneralSecurityException | IllegalArgumentException untrusted) {
             return Optional.of("the certificate has no valid chain to a trusted CA; its issuer is "
-                    + ServerXml.printable(leaf.getIssuerX500Principal().getName()));
+                    + ServerStreamElements.printable(
+                            leaf.getIssuerX500Principal().getName()));
         }
     }
 
@@ -107,7 +110,8 @@ public final class PeerCertificateVerifier {
         Extensions extensions = new JcaX509CertificateHolder(certificate).getExtensions();
         GeneralNames names =
                 extensions == null ? null : GeneralNames.fromExtensions(extensions, Extension.subjectAlternativeName);
-        Map<String, String> expected = Map.of(XMPP_ADDR, domain, SRV_NAME, "_xmpp-server." + HostNames.ascii(domain));
+        Map<String, String> expected =
+                Map.of(XMPP_ADDR, domain, SRV_NAME, "_xmpp-server." + SubjectAltNames.ascii(domain));
         return names != null
                 && Arrays.stream(names.getNames())
                         .filter(name -> name.getTagNo() == GeneralName.otherName)
@@ -131,7 +135,8 @@ public final class PeerCertificateVerifier {
             all.add(new TrustAnchor(each, null));
         }
         for (String pem : configured.values()) {
-            ServerTrust.certificates(pem).forEach(each -> all.add(new TrustAnchor((X509Certificate) each, null)));
+            RemoteServerTrustManager.certificates(pem)
+                    .forEach(each -> all.add(new TrustAnchor((X509Certificate) each, null)));
         }
         anchors = new Anchors(configured, all);
         return all;

@@ -29,7 +29,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.net.buffer.BufferBudgets;
-import org.trestle.net.buffer.BufferGuard;
+import org.trestle.net.buffer.ConnectionBufferLimiter;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.StreamError;
@@ -50,12 +50,12 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger(ServerConnection.class);
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(2);
     private static final XmlLimits AUTHENTICATED =
-            XmlLimits.AFTER_AUTHENTICATION.withMaxBytes(ServerXml.MAX_STANZA_BYTES);
+            XmlLimits.AFTER_AUTHENTICATION.withMaxBytes(ServerStreamElements.MAX_STANZA_BYTES);
 
     /**
      * The connection is closed if more than this many bytes of output are waiting because the peer does not read them.
      */
-    private static final int MAX_UNREAD_BYTES = 2 * ServerXml.MAX_STANZA_BYTES;
+    private static final int MAX_UNREAD_BYTES = 2 * ServerStreamElements.MAX_STANZA_BYTES;
 
     /** Receives the events of a connection. */
     public interface Handler {
@@ -72,7 +72,7 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
 
     private final Channel channel;
     private final ConnectionPeer peer;
-    private final BufferGuard guard;
+    private final ConnectionBufferLimiter guard;
     private final Tokenizer tokenizer = new Tokenizer(XmlLimits.BEFORE_AUTHENTICATION);
     private final OutputBatcher output = new OutputBatcher(this::context, false);
     private final InputController input;
@@ -91,7 +91,7 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
     public ServerConnection(Channel channel, ConnectionPeer peer, BufferBudgets buffers) {
         this.channel = channel;
         this.peer = peer;
-        this.guard = BufferGuard.install(channel, buffers);
+        this.guard = ConnectionBufferLimiter.install(channel, buffers);
         this.input = new InputController(this::next, this::receive, channel.config()::setAutoRead);
         guard.measure(tokenizer::capacity);
     }
@@ -138,7 +138,7 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
             }
         } else if (token instanceof Token.Child child) {
             if (child.tag().is("error", Namespaces.STREAM)) {
-                peerError = ServerXml.describe(child.element());
+                peerError = ServerStreamElements.describe(child.element());
                 close(null, "the peer ended the stream: " + peerError);
             } else {
                 current.element(child);
@@ -163,7 +163,7 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
 
     public void sendHeader(@Nullable String from, @Nullable String to, @Nullable String id) {
         headerSent = true;
-        sendXml(ServerXml.header(from, to, id));
+        sendXml(ServerStreamElements.header(from, to, id));
     }
 
     public void sendXml(String xml) {
@@ -248,7 +248,7 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
     public void authenticated() {
         limits = AUTHENTICATED;
         tokenizer.withLimits(limits);
-        guard.charge(BufferGuard.Output.SESSION);
+        guard.charge(ConnectionBufferLimiter.Output.SESSION);
         guard.priority(Priority.ANONYMOUS);
     }
 
@@ -326,7 +326,7 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
             return;
         }
         outputClosed = true;
-        output.xml((headerSent ? "" : ServerXml.header(null, null, StreamXml.newId()))
+        output.xml((headerSent ? "" : ServerStreamElements.header(null, null, StreamXml.newId()))
                 + (error == null ? "" : StreamXml.error(error))
                 + StreamXml.END);
         output.flushBatch();
@@ -406,6 +406,7 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
     private static String describe(Throwable cause) {
         return cause instanceof NotSslRecordException || cause.getCause() instanceof NotSslRecordException
                 ? "the peer does not speak TLS on this port"
-                : ServerXml.printable(Objects.requireNonNullElse(cause.getMessage(), "the connection was closed"));
+                : ServerStreamElements.printable(
+                        Objects.requireNonNullElse(cause.getMessage(), "the connection was closed"));
     }
 }

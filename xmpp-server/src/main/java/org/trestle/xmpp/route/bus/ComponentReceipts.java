@@ -23,7 +23,7 @@ public final class ComponentReceipts {
         boolean scheduled;
     }
 
-    private final BusLink link;
+    private final RoutingFrameSender link;
     private final FastThreadLocal<Pending> pending = new FastThreadLocal<>() {
         @Override
         protected Pending initialValue() {
@@ -31,7 +31,7 @@ public final class ComponentReceipts {
         }
     };
 
-    public ComponentReceipts(BusLink link) {
+    public ComponentReceipts(RoutingFrameSender link) {
         this.link = link;
     }
 

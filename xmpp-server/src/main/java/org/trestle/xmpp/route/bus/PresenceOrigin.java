@@ -21,6 +21,6 @@ public record PresenceOrigin(Jid jid, String session) {
         if (source instanceof ClientSession session) {
             return session.id();
         }
-        return source instanceof RemoteSource remote ? remote.session() : "";
+        return source instanceof OtherNodeStanzaSource remote ? remote.session() : "";
     }
 }

@@ -50,7 +50,7 @@ public final class RouteMeters {
     }
 
     /**
-     * Counts available presence that was delivered but not recorded in the {@code PresenceLedger}, because the ledger
+     * Counts available presence that was delivered but not recorded in the {@code DeliveredPresenceIndex}, because the ledger
      * was full.
      */
     public void untracked() {

@@ -2,7 +2,7 @@ package org.trestle.xmpp.route.component;
 
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.Attachment;
+import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.Directory;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
@@ -51,7 +51,7 @@ final class ComponentConnectionSelector {
         if (reconnectBuffer.appendIfBuffering(domain, envelope)) {
             return;
         }
-        Attachment active = directory.active(domain);
+        ComponentConnectionEntry active = directory.active(domain);
         if (resendQueue.hasUnconfirmedElsewhere(domain, active)) {
             if (reconnectBuffer.block(domain, envelope)) {
                 resendQueue.await(domain);
@@ -65,7 +65,7 @@ final class ComponentConnectionSelector {
         }
     }
 
-    private boolean sendTo(Attachment connection, RecipientMode recipient, Envelope envelope) {
+    private boolean sendTo(ComponentConnectionEntry connection, RecipientMode recipient, Envelope envelope) {
         boolean isTracked = receiptsEnabled.getAsBoolean()
                 && !delivery.isLocal(connection.node())
                 && envelope.hops() <= Envelope.MAX_HOPS;
@@ -97,12 +97,12 @@ final class ComponentConnectionSelector {
     /** Falls back to an older connection when a newer one is gone. */
     private void routeToStandby(String domain, Envelope envelope, String closedConnection) {
         long below = Long.MAX_VALUE;
-        for (Attachment attachment : directory.attachments(domain)) {
+        for (ComponentConnectionEntry attachment : directory.attachments(domain)) {
             if (attachment.connection().equals(closedConnection)) {
                 below = attachment.index();
             }
         }
-        for (Attachment attachment : directory.attachments(domain)) {
+        for (ComponentConnectionEntry attachment : directory.attachments(domain)) {
             if (attachment.index() < below && sendTo(attachment, RecipientMode.ONLY, envelope)) {
                 return;
             }

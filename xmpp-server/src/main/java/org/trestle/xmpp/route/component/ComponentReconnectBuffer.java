@@ -11,7 +11,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
-import org.trestle.cluster.api.Attachment;
+import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.Directory;
 import org.trestle.xmpp.endpoint.SessionMemory;
 import org.trestle.xmpp.policy.DrainingNodes;
@@ -144,7 +144,7 @@ final class ComponentReconnectBuffer implements Directory.Listener {
     }
 
     @Override
-    public void detached(Attachment attachment, Directory.Cause cause) {
+    public void detached(ComponentConnectionEntry attachment, Directory.Cause cause) {
         boolean isExpected = cause != Directory.Cause.CLOSED || draining.contains(attachment.node());
         if (isExpected && directory.active(attachment.domain()) == null) {
             expectReconnect(attachment.domain());
@@ -152,7 +152,7 @@ final class ComponentReconnectBuffer implements Directory.Listener {
     }
 
     @Override
-    public void attached(Attachment attachment) {
+    public void attached(ComponentConnectionEntry attachment) {
         if (!reconnecting.isEmpty() && reconnecting.remove(attachment.domain()) != null) {
             release(attachment.domain(), false);
         }

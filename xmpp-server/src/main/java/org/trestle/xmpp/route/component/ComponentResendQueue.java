@@ -13,14 +13,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.Attachment;
+import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.budget.Budget;
 import org.trestle.xmpp.endpoint.SessionMemory;
-import org.trestle.xmpp.route.bus.BusLink;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.Frame;
+import org.trestle.xmpp.route.bus.RoutingFrameSender;
 
 /**
  * Keeps the stanzas sent to component connections on other nodes until those nodes confirm the write to the component's
@@ -48,7 +48,7 @@ final class ComponentResendQueue {
     private static final class ConnectionQueue {
         final long id;
         final EventExecutor loop;
-        final Attachment to;
+        final ComponentConnectionEntry to;
         final Budget budget;
         /** The stanzas without a receipt, oldest first. */
         final Deque<Envelope> unconfirmed = new ArrayDeque<>();
@@ -64,7 +64,7 @@ final class ComponentResendQueue {
 
         int secondsWithoutReceipt;
 
-        ConnectionQueue(long id, EventExecutor loop, Attachment to, Budget budget) {
+        ConnectionQueue(long id, EventExecutor loop, ComponentConnectionEntry to, Budget budget) {
             this.budget = budget;
             this.id = id;
             this.loop = loop;
@@ -85,7 +85,7 @@ final class ComponentResendQueue {
     }
 
     private final Directory directory;
-    private final BusLink link;
+    private final RoutingFrameSender link;
     private final ComponentReconnectBuffer reconnectBuffer;
     private final SessionMemory memory;
     private final Rerouter rerouter;
@@ -108,7 +108,7 @@ final class ComponentResendQueue {
     /** @param onUnknownOutcome handles a stanza whose delivery outcome cannot be determined */
     ComponentResendQueue(
             Directory directory,
-            BusLink link,
+            RoutingFrameSender link,
             ComponentReconnectBuffer reconnectBuffer,
             SessionMemory memory,
             Rerouter rerouter,
@@ -130,7 +130,7 @@ final class ComponentResendQueue {
      * Returns whether this event loop has unconfirmed stanzas for a connection other than the active one. They may have
      * to be resent, so newer stanzas must wait.
      */
-    boolean hasUnconfirmedElsewhere(String domain, @Nullable Attachment active) {
+    boolean hasUnconfirmedElsewhere(String domain, @Nullable ComponentConnectionEntry active) {
         ConnectionQueue queue = currentQueues.get().get(domain);
         return queue != null
                 && (active == null || !active.connection().equals(queue.to.connection()))
@@ -162,7 +162,7 @@ final class ComponentResendQueue {
     }
 
     /** Sends a stanza to a connection on another node. */
-    Outcome send(Attachment to, Envelope envelope) {
+    Outcome send(ComponentConnectionEntry to, Envelope envelope) {
         ConnectionQueue queue = currentQueues.get().get(to.domain());
         if (queue == null || !queue.to.connection().equals(to.connection())) {
             queue = new ConnectionQueue(

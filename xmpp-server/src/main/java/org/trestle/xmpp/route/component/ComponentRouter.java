@@ -8,22 +8,22 @@ import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.Attachment;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.policy.DrainingNodes;
-import org.trestle.xmpp.route.bus.BusLink;
 import org.trestle.xmpp.route.bus.ComponentReceipts;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.Frame;
 import org.trestle.xmpp.route.bus.FrameCodec;
-import org.trestle.xmpp.route.bus.RemoteSource;
+import org.trestle.xmpp.route.bus.OtherNodeStanzaSource;
 import org.trestle.xmpp.route.bus.RouteMeters;
+import org.trestle.xmpp.route.bus.RoutingFrameSender;
 import org.trestle.xmpp.route.delivery.RouterDependencies;
 import org.trestle.xmpp.route.delivery.StanzaBouncer;
 import org.trestle.xmpp.route.delivery.StanzaDispatcher;
@@ -36,7 +36,7 @@ import org.trestle.xmpp.stanza.Stanza;
  */
 public final class ComponentRouter implements ComponentDelivery, Directory.Listener {
     private final Cluster cluster;
-    private final BusLink link;
+    private final RoutingFrameSender link;
     private final ComponentReceipts receipts;
     private final ComponentReconnectBuffer reconnectBuffer;
     private final ComponentResendQueue resendQueue;
@@ -48,7 +48,7 @@ public final class ComponentRouter implements ComponentDelivery, Directory.Liste
     /** @param onUnknownOutcome handles a stanza whose delivery outcome cannot be determined */
     public ComponentRouter(
             RouterDependencies parts,
-            BusLink link,
+            RoutingFrameSender link,
             StanzaDispatcher delivery,
             StanzaBouncer bounces,
             RouteMeters meters,
@@ -112,7 +112,7 @@ public final class ComponentRouter implements ComponentDelivery, Directory.Liste
      * that sends no delivery receipts.
      */
     @Override
-    public void attached(Attachment attachment) {
+    public void attached(ComponentConnectionEntry attachment) {
         checkFeatureLevel();
     }
 
@@ -140,8 +140,8 @@ public final class ComponentRouter implements ComponentDelivery, Directory.Liste
         reconnectBuffer.expectReconnect(domain);
     }
 
-    public RemoteSource.Receipt receipt(Frame.Tracked tracked) {
-        return new RemoteSource.Receipt(receipts, tracked.queueId(), tracked.number());
+    public OtherNodeStanzaSource.Receipt receipt(Frame.Tracked tracked) {
+        return new OtherNodeStanzaSource.Receipt(receipts, tracked.queueId(), tracked.number());
     }
 
     public boolean isOwn(long queueId) {
@@ -156,7 +156,7 @@ public final class ComponentRouter implements ComponentDelivery, Directory.Liste
     @Override
     public void rerouteUnwritten(Stanza stanza, StanzaSource source, String connection) {
         Envelope envelope = new Envelope(stanza, source, 1);
-        if (!RemoteSource.isTrackedBySender(envelope)) {
+        if (!OtherNodeStanzaSource.isTrackedBySender(envelope)) {
             String domain = envelope.recipient().domain();
             execute(senderLoop(envelope), () -> closingConnections.routeUnwritten(domain, envelope, connection));
         }

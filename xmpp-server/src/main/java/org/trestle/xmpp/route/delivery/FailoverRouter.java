@@ -3,11 +3,11 @@ package org.trestle.xmpp.route.delivery;
 import java.time.Instant;
 import java.util.Set;
 import org.trestle.cluster.api.Binding;
-import org.trestle.xmpp.route.bus.BusLink;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.Frame;
 import org.trestle.xmpp.route.bus.RecipientMode;
 import org.trestle.xmpp.route.bus.RouteMeters;
+import org.trestle.xmpp.route.bus.RoutingFrameSender;
 import org.trestle.xmpp.route.bus.StanzaDropReason;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.FailoverRouting;
@@ -19,7 +19,7 @@ import org.trestle.xmpp.stanza.Stanza;
 public final class FailoverRouter implements FailoverRouting {
     private final FailoverBuffer failoverBuffer;
     private final PresenceTracker presenceTracker;
-    private final BusLink link;
+    private final RoutingFrameSender link;
     private final UndeliveredStanzaPolicy undelivered;
     private final StanzaDispatcher.Rerouter rerouter;
     private final RouteMeters meters;
@@ -27,7 +27,7 @@ public final class FailoverRouter implements FailoverRouting {
     public FailoverRouter(
             FailoverBuffer failoverBuffer,
             PresenceTracker presenceTracker,
-            BusLink link,
+            RoutingFrameSender link,
             UndeliveredStanzaPolicy undelivered,
             StanzaDispatcher.Rerouter rerouter,
             RouteMeters meters) {

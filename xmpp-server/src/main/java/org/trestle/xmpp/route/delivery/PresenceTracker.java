@@ -8,8 +8,8 @@ import java.util.function.BiConsumer;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.Attachment;
 import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Tables;
@@ -22,11 +22,11 @@ import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.LocalDomains;
-import org.trestle.xmpp.route.bus.BusLink;
 import org.trestle.xmpp.route.bus.Envelope;
 import org.trestle.xmpp.route.bus.Frame;
 import org.trestle.xmpp.route.bus.PresenceOrigin;
 import org.trestle.xmpp.route.bus.RouteMeters;
+import org.trestle.xmpp.route.bus.RoutingFrameSender;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.PresenceSender;
 import org.trestle.xmpp.stanza.Presence;
@@ -45,16 +45,16 @@ public final class PresenceTracker implements Directory.Listener {
     private final Tables tables;
     private final LocalDomains domains;
     private final Endpoints endpoints;
-    private final BusLink link;
+    private final RoutingFrameSender link;
     private final RouteMeters meters;
-    private final PresenceLedger ledger;
+    private final DeliveredPresenceIndex ledger;
     private final Predicate<String> isRemote;
     private final Set<PresenceOrigin> unverified = ConcurrentHashMap.newKeySet();
     private BiConsumer<Endpoint, Presence> unavailableSender = (endpoint, presence) -> {};
 
     /** @param isRemote whether a domain belongs to another server, which sends its users' unavailable presence itself */
     public PresenceTracker(
-            RouterDependencies dependencies, BusLink link, RouteMeters meters, Predicate<String> isRemote) {
+            RouterDependencies dependencies, RoutingFrameSender link, RouteMeters meters, Predicate<String> isRemote) {
         this.isRemote = isRemote;
         this.self = dependencies.cluster()::self;
         this.directory = dependencies.cluster().directory();
@@ -63,7 +63,7 @@ public final class PresenceTracker implements Directory.Listener {
         this.endpoints = dependencies.endpoints();
         this.link = link;
         this.meters = meters;
-        this.ledger = new PresenceLedger(
+        this.ledger = new DeliveredPresenceIndex(
                 dependencies.limits().maxTrackedPresences(),
                 new Budget(
                         Resource.PRESENCE_TRACKING,
@@ -77,7 +77,7 @@ public final class PresenceTracker implements Directory.Listener {
 
     /**
      * Returns whether an available presence must be refused. This applies only to an anonymous sender whose presence is
-     * already tracked for several recipients, when the {@link PresenceLedger} has no room for another entry.
+     * already tracked for several recipients, when the {@link DeliveredPresenceIndex} has no room for another entry.
      */
     boolean refuses(Presence presence, Envelope envelope, Endpoint endpoint) {
         Jid from = presence.from();
@@ -148,13 +148,13 @@ public final class PresenceTracker implements Directory.Listener {
         return exists(sender) || ledger.isFull(endpoint.audience());
     }
 
-    private static PresenceLedger.Watcher watcher(Endpoint endpoint, Jid to) {
-        return new PresenceLedger.Watcher(
+    private static DeliveredPresenceIndex.Watcher watcher(Endpoint endpoint, Jid to) {
+        return new DeliveredPresenceIndex.Watcher(
                 endpoint.audience(), isComponent(endpoint.audience()) ? to : endpoint.address());
     }
 
     /** Records that a recipient has received a sender's presence. Returns false if the ledger has no room. */
-    private boolean track(PresenceOrigin from, PresenceLedger.Watcher watcher, Priority sender) {
+    private boolean track(PresenceOrigin from, DeliveredPresenceIndex.Watcher watcher, Priority sender) {
         if (!ledger.add(from, watcher, sender)) {
             meters.untracked();
             return false;
@@ -181,7 +181,7 @@ public final class PresenceTracker implements Directory.Listener {
         for (PresenceSender each : known) {
             track(
                     new PresenceOrigin(Jid.of(each.jid()), each.session()),
-                    new PresenceLedger.Watcher(session.audience(), session.address()),
+                    new DeliveredPresenceIndex.Watcher(session.audience(), session.address()),
                     Priority.ACCOUNT);
         }
     }
@@ -218,7 +218,7 @@ public final class PresenceTracker implements Directory.Listener {
 
     private void shareWithOtherConnections(Endpoint endpoint, boolean available, PresenceOrigin from, Jid to) {
         if (isComponent(endpoint.audience())) {
-            for (Attachment attachment : directory.attachments(to.domain())) {
+            for (ComponentConnectionEntry attachment : directory.attachments(to.domain())) {
                 if (!attachment.node().equals(self.get())) {
                     link.seen(attachment.node(), new Frame.PresenceSeen(available, from, to));
                 }
@@ -232,8 +232,8 @@ public final class PresenceTracker implements Directory.Listener {
      * unneeded is removed when the sender ends.
      */
     public void seen(Frame.PresenceSeen seen) {
-        PresenceLedger.Watcher watcher =
-                new PresenceLedger.Watcher(audience(seen.to().domain()), seen.to());
+        DeliveredPresenceIndex.Watcher watcher =
+                new DeliveredPresenceIndex.Watcher(audience(seen.to().domain()), seen.to());
         if (!seen.available()) {
             ledger.remove(seen.from(), watcher);
         } else {
@@ -250,7 +250,7 @@ public final class PresenceTracker implements Directory.Listener {
     }
 
     private boolean isAttachedHere(String domain) {
-        for (Attachment attachment : directory.attachments(domain)) {
+        for (ComponentConnectionEntry attachment : directory.attachments(domain)) {
             if (attachment.node().equals(self.get())) {
                 return true;
             }
@@ -279,12 +279,12 @@ public final class PresenceTracker implements Directory.Listener {
      * needs this information if its connection becomes the active one.
      */
     @Override
-    public void attached(Attachment attachment) {
+    public void attached(ComponentConnectionEntry attachment) {
         String audience = audience(attachment.domain());
         if (attachment.node().equals(self.get())) {
             return;
         }
-        for (Attachment other : directory.attachments(attachment.domain())) {
+        for (ComponentConnectionEntry other : directory.attachments(attachment.domain())) {
             Endpoint here = other.node().equals(self.get()) ? endpoints.get(other.connection()) : null;
             if (here != null) {
                 here.onLoop(() -> ledger.forEach(
@@ -295,7 +295,7 @@ public final class PresenceTracker implements Directory.Listener {
     }
 
     @Override
-    public void detached(Attachment attachment, Directory.Cause cause) {
+    public void detached(ComponentConnectionEntry attachment, Directory.Cause cause) {
         if (!isAttachedHere(attachment.domain())) {
             ledger.removeAudience(audience(attachment.domain()));
         }
@@ -309,7 +309,7 @@ public final class PresenceTracker implements Directory.Listener {
     }
 
     private void onSenderEnded(PresenceOrigin from) {
-        for (PresenceLedger.Watcher watcher : ledger.removeSender(from)) {
+        for (DeliveredPresenceIndex.Watcher watcher : ledger.removeSender(from)) {
             Endpoint endpoint = endpoint(watcher.audience());
             if (endpoint != null && !hasPresenceOfSuccessor(from.jid(), watcher)) {
                 meters.announced();
@@ -322,7 +322,7 @@ public final class PresenceTracker implements Directory.Listener {
      * Returns whether the recipient has the presence of a newer session of the same JID. On a node that is behind in
      * the log, that presence can arrive before the end of the older session.
      */
-    private boolean hasPresenceOfSuccessor(Jid from, PresenceLedger.Watcher watcher) {
+    private boolean hasPresenceOfSuccessor(Jid from, DeliveredPresenceIndex.Watcher watcher) {
         Binding now =
                 from instanceof FullJid full ? directory.binding(full.bareJid().toString(), full.resource()) : null;
         return now != null && ledger.contains(new PresenceOrigin(from, now.session()), watcher);
@@ -333,7 +333,7 @@ public final class PresenceTracker implements Directory.Listener {
         if (!isComponent(audience)) {
             return endpoints.get(audience);
         }
-        Attachment active = directory.active(audience.substring(Endpoint.COMPONENT_AUDIENCE.length()));
+        ComponentConnectionEntry active = directory.active(audience.substring(Endpoint.COMPONENT_AUDIENCE.length()));
         return active != null && active.node().equals(self.get()) ? endpoints.get(active.connection()) : null;
     }
 

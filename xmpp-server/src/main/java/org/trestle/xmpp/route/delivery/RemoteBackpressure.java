@@ -2,8 +2,8 @@ package org.trestle.xmpp.route.delivery;
 
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.Attachment;
 import org.trestle.cluster.api.Binding;
+import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.xmpp.endpoint.Endpoint;
@@ -40,7 +40,8 @@ public final class RemoteBackpressure {
             }
             return;
         }
-        for (Attachment attachment : directory.attachments(flow.source().domain())) {
+        for (ComponentConnectionEntry attachment :
+                directory.attachments(flow.source().domain())) {
             if (attachment.node().equals(self.get())) {
                 apply(endpoints.get(attachment.connection()), flow.on(), holder);
             }

@@ -13,12 +13,12 @@ import org.trestle.xmpp.endpoint.QueueAdmission;
 import org.trestle.xmpp.endpoint.StanzaSource;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.policy.PeerPriorities;
-import org.trestle.xmpp.route.bus.BusLink;
 import org.trestle.xmpp.route.bus.Envelope;
+import org.trestle.xmpp.route.bus.OtherNodeStanzaSource;
 import org.trestle.xmpp.route.bus.RecipientMode;
-import org.trestle.xmpp.route.bus.RemoteSource;
 import org.trestle.xmpp.route.bus.RouteMeters;
 import org.trestle.xmpp.route.bus.RouteOutcome;
+import org.trestle.xmpp.route.bus.RoutingFrameSender;
 import org.trestle.xmpp.route.bus.StanzaDropReason;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.stanza.Presence;
@@ -36,7 +36,7 @@ public final class StanzaDispatcher {
     private final Directory directory;
     private final Endpoints endpoints;
     private final FailoverBuffer failoverBuffer;
-    private final BusLink link;
+    private final RoutingFrameSender link;
     private final PresenceTracker presenceTracker;
     private final StanzaBouncer bounces;
     private final RouteMeters meters;
@@ -46,7 +46,7 @@ public final class StanzaDispatcher {
     public StanzaDispatcher(
             RouterDependencies dependencies,
             FailoverBuffer failoverBuffer,
-            BusLink link,
+            RoutingFrameSender link,
             PresenceTracker presenceTracker,
             StanzaBouncer bounces,
             RouteMeters meters,
@@ -76,7 +76,7 @@ public final class StanzaDispatcher {
         Endpoint here = isLocal ? endpoints.get(session.session()) : null;
         // Another node may apply the move of a session to this node before this node does. Sending its stanza to the
         // previous node would pass it back and forth until the hop limit bounces it.
-        boolean mayBeArriving = isLocal ? here == null : envelope.source() instanceof RemoteSource;
+        boolean mayBeArriving = isLocal ? here == null : envelope.source() instanceof OtherNodeStanzaSource;
         if (failoverBuffer.buffer(session, recipient, envelope, mayBeArriving)) {
             return true;
         }
@@ -249,7 +249,7 @@ public final class StanzaDispatcher {
 
     private static void skipped(Endpoint endpoint, Envelope envelope) {
         StanzaSource source = envelope.source();
-        if (source != null && RemoteSource.isTrackedBySender(envelope)) {
+        if (source != null && OtherNodeStanzaSource.isTrackedBySender(envelope)) {
             endpoint.onLoop(() -> endpoint.recordSkipped(source));
         }
     }
@@ -261,7 +261,7 @@ public final class StanzaDispatcher {
      * @param tried the local endpoint with that ID, if there was one
      */
     private void handleMiss(String endpoint, @Nullable Endpoint tried, RecipientMode recipient, Envelope envelope) {
-        if (RemoteSource.isTrackedBySender(envelope)) {
+        if (OtherNodeStanzaSource.isTrackedBySender(envelope)) {
             return;
         }
         Binding moved = envelope.hops() > Envelope.MAX_HOPS ? null : movedSession(endpoint, tried, envelope.stanza());

@@ -10,7 +10,7 @@ import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.route.bus.RouteMeters;
 import org.trestle.xmpp.route.bus.StanzaDropReason;
-import org.trestle.xmpp.session.Availability;
+import org.trestle.xmpp.session.SessionAvailabilityCodec;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Payload;
@@ -66,7 +66,8 @@ public final class UndeliveredStanzaPolicy {
         for (Binding binding : directory.bindings(to.bare().toString())) {
             if (binding.index() <= position
                     && !binding.session().equals(session)
-                    && (Availability.wantsCarbons(binding) || (copy && Availability.priority(binding) >= 0))) {
+                    && (SessionAvailabilityCodec.wantsCarbons(binding)
+                            || (copy && SessionAvailabilityCodec.priority(binding) >= 0))) {
                 return true;
             }
         }

@@ -15,16 +15,16 @@ import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.policy.ConflictPolicy;
 import org.trestle.xmpp.session.ClientSession;
 import org.trestle.xmpp.session.InlineBindHandler;
-import org.trestle.xmpp.session.StreamFeatures;
+import org.trestle.xmpp.session.PreSessionStreamHooks;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.StreamListener;
 import org.trestle.xmpp.stream.XmppStream;
 import org.trestle.xmpp.stream.c2s.BindResult;
-import org.trestle.xmpp.stream.c2s.InlineSessions;
+import org.trestle.xmpp.stream.c2s.InlineBindOperations;
 import org.trestle.xmpp.xml.Element;
 
 /** Chooses the resources of Bind 2 (XEP-0386), and enables the inline features of new sessions. Thread-safe. */
-final class InlineBinder implements InlineSessions {
+final class InlineBinder implements InlineBindOperations {
     private static final int MAX_TAG_CHARS = 64;
 
     /** Binds a resource, subject to the node's admission limits. */
@@ -33,12 +33,12 @@ final class InlineBinder implements InlineSessions {
     }
 
     private final Directory directory;
-    private final StreamFeatures features;
+    private final PreSessionStreamHooks features;
     private final Duration idleTimeout;
     private final BindOperation binder;
     private final RandomIdGenerator names = new RandomIdGenerator();
 
-    InlineBinder(Directory directory, StreamFeatures features, Duration idleTimeout, BindOperation binder) {
+    InlineBinder(Directory directory, PreSessionStreamHooks features, Duration idleTimeout, BindOperation binder) {
         this.directory = directory;
         this.features = features;
         this.idleTimeout = idleTimeout;

@@ -15,11 +15,11 @@ import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.policy.CommitErrors;
 import org.trestle.xmpp.policy.ConflictPolicy;
 import org.trestle.xmpp.policy.SessionSettings;
-import org.trestle.xmpp.session.Availability;
 import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.PreSessionStreamHooks;
+import org.trestle.xmpp.session.SessionAvailabilityCodec;
 import org.trestle.xmpp.session.SessionLifecycle;
 import org.trestle.xmpp.session.Sessions;
-import org.trestle.xmpp.session.StreamFeatures;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.stream.XmppStream;
@@ -48,7 +48,7 @@ final class ResourceBinder {
     private final Predicate<BareJid> isInfrastructure;
     private final RandomIdGenerator names = new RandomIdGenerator();
 
-    /** @param isInfrastructure see {@link StreamFeatures#isInfrastructure} */
+    /** @param isInfrastructure see {@link PreSessionStreamHooks#isInfrastructure} */
     ResourceBinder(
             Sessions sessions,
             Cluster cluster,
@@ -170,10 +170,14 @@ final class ResourceBinder {
         sessions.register(session);
         CompletionStage<Optional<Binding>> bound = claim.policy == ConflictPolicy.REPLACE
                 ? directory
-                        .bind(account, jid.resource(), session.id(), Availability.connected())
+                        .bind(account, jid.resource(), session.id(), SessionAvailabilityCodec.connected())
                         .thenApply(Optional::of)
                 : directory.bindFree(
-                        account, jid.resource(), session.id(), Availability.connected(), detachedSessionId(previous));
+                        account,
+                        jid.resource(),
+                        session.id(),
+                        SessionAvailabilityCodec.connected(),
+                        detachedSessionId(previous));
         bound.whenComplete((binding, failed) -> session.onLoop(() -> {
             if (failed != null || session.isClosed()) {
                 failed(claim, session, failed);

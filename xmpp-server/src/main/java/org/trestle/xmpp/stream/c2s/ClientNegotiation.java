@@ -25,7 +25,7 @@ final class ClientNegotiation {
     }
 
     private final StreamCore stream;
-    private final StreamHost host;
+    private final ClientStreamBackend host;
     private final ClientSettings settings;
     private final LoginAdmission admission;
     private final Supplier<List<Element>> features;
@@ -41,7 +41,7 @@ final class ClientNegotiation {
     /** @param features supplies the stream features for the current state */
     ClientNegotiation(
             StreamCore stream,
-            StreamHost host,
+            ClientStreamBackend host,
             ClientSettings settings,
             LoginAdmission admission,
             Supplier<List<Element>> features) {

@@ -9,15 +9,15 @@ import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.ClientHeader;
-import org.trestle.xmpp.stream.Protocol;
+import org.trestle.xmpp.stream.InboundStanzaParser;
 import org.trestle.xmpp.stream.ServerHeader;
-import org.trestle.xmpp.stream.StanzaInput;
 import org.trestle.xmpp.stream.StreamCore;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamError.Condition;
 import org.trestle.xmpp.stream.StreamLimits;
 import org.trestle.xmpp.stream.StreamListener;
 import org.trestle.xmpp.stream.StreamManagement;
+import org.trestle.xmpp.stream.StreamProtocolHandler;
 import org.trestle.xmpp.stream.StreamRedirector;
 import org.trestle.xmpp.stream.c2s.ClientNegotiation.Phase;
 import org.trestle.xmpp.xml.Element;
@@ -29,9 +29,9 @@ import org.trestle.xmpp.xml.Token;
  * Validates the headers of a client stream, lets its {@link StreamFeature}s negotiate, and then passes its stanzas to
  * the session (RFC 6120 4 to 7).
  */
-final class ClientProtocol implements Protocol {
+final class ClientProtocol implements StreamProtocolHandler {
     private final StreamCore stream;
-    private final StreamHost host;
+    private final ClientStreamBackend host;
     private final StreamLimits limits;
     private final LoginAdmission admission;
     private final ClientNegotiation negotiation;
@@ -46,7 +46,7 @@ final class ClientProtocol implements Protocol {
     /** The domain in the latest stream header, even if that header was refused. */
     private @Nullable String domain;
 
-    ClientProtocol(StreamCore stream, StreamHost host, ClientSettings settings, LoginAdmission admission) {
+    ClientProtocol(StreamCore stream, ClientStreamBackend host, ClientSettings settings, LoginAdmission admission) {
         this.admission = admission;
         this.stream = stream;
         this.host = host;
@@ -143,7 +143,7 @@ final class ClientProtocol implements Protocol {
             }
         }
         elements.addAll(host.features(negotiation.account() != null));
-        InlineSessions sessions = host.inlineSessions();
+        InlineBindOperations sessions = host.inlineSessions();
         if (sessions != null && (negotiation.account() != null || negotiation.mayAuthenticate())) {
             elements.add(streamLimits(sessions));
         }
@@ -154,7 +154,7 @@ final class ClientProtocol implements Protocol {
      * Returns the {@code <limits/>} stream feature (XEP-0478). Its values apply until the server next sends stream
      * features.
      */
-    private Element streamLimits(InlineSessions sessions) {
+    private Element streamLimits(InlineBindOperations sessions) {
         BareJid account = negotiation.account();
         int maxBytes = (account == null ? limits.beforeAuthentication() : limits.afterAuthentication()).maxBytes();
         Element.Builder element = Element.of("limits", "urn:xmpp:stream-limits:0");
@@ -192,7 +192,7 @@ final class ClientProtocol implements Protocol {
             return;
         }
         if (child.tag().is("iq", Namespaces.CLIENT) && negotiation.mayAuthenticate()) {
-            preAuthRequests.read(StanzaInput.read(stream, negotiation.reader(), child), negotiation.domain());
+            preAuthRequests.read(InboundStanzaParser.read(stream, negotiation.reader(), child), negotiation.domain());
         } else {
             stream.close(StreamError.of(Condition.NOT_AUTHORIZED, "authenticate first"));
         }
@@ -215,7 +215,7 @@ final class ClientProtocol implements Protocol {
                 && (negotiate(child) || session.nonza(child.element()))) {
             return;
         }
-        Stanza stanza = StanzaInput.read(stream, negotiation.reader(), child);
+        Stanza stanza = InboundStanzaParser.read(stream, negotiation.reader(), child);
         if (stanza == null) {
             return;
         }

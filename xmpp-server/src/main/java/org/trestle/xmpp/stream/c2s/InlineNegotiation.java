@@ -25,8 +25,8 @@ import org.trestle.xmpp.xml.Namespaces;
  */
 final class InlineNegotiation {
     private final StreamCore stream;
-    private final StreamHost host;
-    private final InlineSessions sessions;
+    private final ClientStreamBackend host;
+    private final InlineBindOperations sessions;
     private final ClientNegotiation negotiation;
     private final Sasl2Request request;
     private final BareJid account;
@@ -35,8 +35,8 @@ final class InlineNegotiation {
 
     InlineNegotiation(
             StreamCore stream,
-            StreamHost host,
-            InlineSessions sessions,
+            ClientStreamBackend host,
+            InlineBindOperations sessions,
             ClientNegotiation negotiation,
             Sasl2Request request,
             byte[] additionalData) {

@@ -15,10 +15,10 @@ import org.trestle.xmpp.stream.StreamError.Condition;
  */
 final class PreAuthRequests {
     private final StreamCore stream;
-    private final StreamHost host;
+    private final ClientStreamBackend host;
     private boolean busy;
 
-    PreAuthRequests(StreamCore stream, StreamHost host) {
+    PreAuthRequests(StreamCore stream, ClientStreamBackend host) {
         this.stream = stream;
         this.host = host;
     }

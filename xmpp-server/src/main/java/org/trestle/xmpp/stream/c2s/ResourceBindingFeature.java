@@ -19,10 +19,10 @@ import org.trestle.xmpp.xml.Token;
 /** Negotiates resource binding (RFC 6120 7), and accepts the obsolete session establishment (RFC 3921). */
 final class ResourceBindingFeature implements StreamFeature {
     private final StreamCore stream;
-    private final StreamHost host;
+    private final ClientStreamBackend host;
     private final ClientNegotiation negotiation;
 
-    ResourceBindingFeature(StreamCore stream, StreamHost host, ClientNegotiation negotiation) {
+    ResourceBindingFeature(StreamCore stream, ClientStreamBackend host, ClientNegotiation negotiation) {
         this.stream = stream;
         this.host = host;
         this.negotiation = negotiation;

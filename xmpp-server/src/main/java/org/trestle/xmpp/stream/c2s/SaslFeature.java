@@ -38,7 +38,7 @@ final class SaslFeature implements StreamFeature {
     private static final byte[] NONE = new byte[0];
 
     private final StreamCore stream;
-    private final StreamHost host;
+    private final ClientStreamBackend host;
     private final ClientNegotiation negotiation;
     private final int maxAttempts;
 
@@ -46,7 +46,7 @@ final class SaslFeature implements StreamFeature {
     private @Nullable SaslOffer offer;
 
     /** The server's operations for SASL2 and Bind 2, or null if SASL2 is not offered on this stream. */
-    private @Nullable InlineSessions inline;
+    private @Nullable InlineBindOperations inline;
 
     /** The namespace of the profile in which the latest attempt was made. */
     private String profile = Namespaces.SASL;
@@ -55,7 +55,7 @@ final class SaslFeature implements StreamFeature {
     private @Nullable Sasl2Request request;
 
     private @Nullable FastLogin fast;
-    private @Nullable UpgradeTasks upgrades;
+    private @Nullable SaslUpgradeTaskRunner upgrades;
     private @Nullable SaslExchange exchange;
     private int failures;
     private int declined;
@@ -66,7 +66,7 @@ final class SaslFeature implements StreamFeature {
      */
     private SaslStep.@Nullable Failure open;
 
-    SaslFeature(StreamCore stream, StreamHost host, ClientNegotiation negotiation, int maxAttempts) {
+    SaslFeature(StreamCore stream, ClientStreamBackend host, ClientNegotiation negotiation, int maxAttempts) {
         this.stream = stream;
         this.host = host;
         this.negotiation = negotiation;
@@ -264,7 +264,7 @@ final class SaslFeature implements StreamFeature {
      * itself.
      */
     private void upgradeKeys(
-            SaslStep.Success success, SaslOffer offer, Sasl2Request inlineRequests, InlineSessions sessions) {
+            SaslStep.Success success, SaslOffer offer, Sasl2Request inlineRequests, InlineBindOperations sessions) {
         List<ScramUpgrade> tasks = mechanism.startsWith("SCRAM-")
                 ? host.mechanisms().upgrades(offer, success, inlineRequests.upgradeTasks())
                 : List.of();
@@ -273,12 +273,12 @@ final class SaslFeature implements StreamFeature {
             return;
         }
         SaslStep.Success withoutData = SaslStep.Success.byPassword(NONE, success.username(), success.passwordVersion());
-        upgrades = new UpgradeTasks(stream, tasks, () -> finishSasl2(withoutData, inlineRequests, sessions));
+        upgrades = new SaslUpgradeTaskRunner(stream, tasks, () -> finishSasl2(withoutData, inlineRequests, sessions));
         upgrades.proposeNext(success.data());
     }
 
     /** Commits the client's FAST tokens, and then processes its inline requests. */
-    private void finishSasl2(SaslStep.Success success, Sasl2Request inlineRequests, InlineSessions sessions) {
+    private void finishSasl2(SaslStep.Success success, Sasl2Request inlineRequests, InlineBindOperations sessions) {
         CompletionStage<Optional<FastToken>> issued =
                 fast == null ? CompletableFuture.completedFuture(Optional.empty()) : fast.finish(success);
         request = null;

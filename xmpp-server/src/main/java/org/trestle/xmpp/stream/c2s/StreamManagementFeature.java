@@ -26,10 +26,10 @@ final class StreamManagementFeature implements StreamFeature {
     static final int MAX_ID_CHARS = 4_000;
 
     private final StreamCore stream;
-    private final StreamHost host;
+    private final ClientStreamBackend host;
     private final ClientNegotiation negotiation;
 
-    StreamManagementFeature(StreamCore stream, StreamHost host, ClientNegotiation negotiation) {
+    StreamManagementFeature(StreamCore stream, ClientStreamBackend host, ClientNegotiation negotiation) {
         this.stream = stream;
         this.host = host;
         this.negotiation = negotiation;

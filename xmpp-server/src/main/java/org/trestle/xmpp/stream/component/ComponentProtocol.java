@@ -4,29 +4,29 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stanza.StanzaReader;
 import org.trestle.xmpp.stream.ClientHeader;
-import org.trestle.xmpp.stream.Protocol;
+import org.trestle.xmpp.stream.InboundStanzaParser;
 import org.trestle.xmpp.stream.ServerHeader;
-import org.trestle.xmpp.stream.StanzaInput;
 import org.trestle.xmpp.stream.StreamCore;
 import org.trestle.xmpp.stream.StreamCounters.Event;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamError.Condition;
 import org.trestle.xmpp.stream.StreamListener;
+import org.trestle.xmpp.stream.StreamProtocolHandler;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 import org.trestle.xmpp.xml.StartTag;
 import org.trestle.xmpp.xml.Token;
 
 /** Drives a component stream through the header and the handshake, and then handles its stanzas (XEP-0114 3). */
-final class ComponentProtocol implements Protocol {
+final class ComponentProtocol implements StreamProtocolHandler {
     private final StreamCore stream;
-    private final ComponentHost host;
+    private final ComponentStreamBackend host;
 
     private @Nullable String domain;
     private String content = Namespaces.COMPONENT;
     private StanzaReader reader = StanzaReader.ofComponent(null);
 
-    ComponentProtocol(StreamCore stream, ComponentHost host) {
+    ComponentProtocol(StreamCore stream, ComponentStreamBackend host) {
         this.stream = stream;
         this.host = host;
     }
@@ -64,7 +64,7 @@ final class ComponentProtocol implements Protocol {
     public void child(Token.Child child) {
         StreamListener connection = stream.listener();
         if (connection != null) {
-            Stanza stanza = StanzaInput.read(stream, reader, child);
+            Stanza stanza = InboundStanzaParser.read(stream, reader, child);
             if (stanza != null) {
                 connection.stanza(stanza);
             }

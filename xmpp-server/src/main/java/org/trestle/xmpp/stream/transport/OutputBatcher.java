@@ -10,7 +10,7 @@ import io.netty.channel.ChannelPromise;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.stanza.Stanza;
-import org.trestle.xmpp.stream.BufferListener;
+import org.trestle.xmpp.stream.BufferUsageListener;
 import org.trestle.xmpp.stream.WriteListener;
 
 /**
@@ -39,7 +39,7 @@ public final class OutputBatcher {
     private int expected = MIN_BUFFER_BYTES;
     private boolean flushPlanned;
     private @Nullable WriteListener watch;
-    private @Nullable BufferListener buffers;
+    private @Nullable BufferUsageListener buffers;
 
     /**
      * Whether output was still pending after the last flush because the socket did not accept all of it. Small writes
@@ -68,7 +68,7 @@ public final class OutputBatcher {
     }
 
     /** Reports the size of the pending output to {@code other} from now on. It replaces any previous listener. */
-    public void watchBuffers(BufferListener other) {
+    public void watchBuffers(BufferUsageListener other) {
         if (buffers != null) {
             buffers.directOutput(0);
         }
@@ -183,7 +183,7 @@ public final class OutputBatcher {
     }
 
     private void report() {
-        BufferListener listener = buffers;
+        BufferUsageListener listener = buffers;
         if (listener != null) {
             listener.directOutput(pending() + (blocked && batch != null ? batch.capacity() : 0));
         }
@@ -199,7 +199,7 @@ public final class OutputBatcher {
     }
 
     private void stopReporting() {
-        BufferListener listener = buffers;
+        BufferUsageListener listener = buffers;
         buffers = null;
         if (listener != null) {
             listener.directOutput(0);

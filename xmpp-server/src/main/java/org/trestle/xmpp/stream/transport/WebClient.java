@@ -3,11 +3,11 @@ package org.trestle.xmpp.stream.transport;
 import java.net.InetSocketAddress;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.sasl.SaslChannel;
+import org.trestle.auth.sasl.SaslConnectionProperties;
 import org.trestle.auth.scram.ChannelBindings;
 import org.trestle.net.peer.ConnectionPeer;
+import org.trestle.xmpp.stream.ConferenceUrlParameters;
 import org.trestle.xmpp.stream.TransportSecurity;
-import org.trestle.xmpp.stream.WebQuery;
 
 /**
  * A client that connects over HTTP. Channel binding is unavailable, because a proxy may terminate TLS and browsers do
@@ -19,11 +19,12 @@ import org.trestle.xmpp.stream.WebQuery;
  * @param query the query parameters of the URL
  * @param target the requested path and query, for redirects; it may contain secrets
  */
-public record WebClient(ConnectionPeer peer, boolean isSecured, String host, WebQuery query, String target)
+public record WebClient(
+        ConnectionPeer peer, boolean isSecured, String host, ConferenceUrlParameters query, String target)
         implements TransportSecurity {
 
     public WebClient(InetSocketAddress address, boolean isSecured, String host) {
-        this(ConnectionPeer.direct(address), isSecured, host, WebQuery.NONE, "");
+        this(ConnectionPeer.direct(address), isSecured, host, ConferenceUrlParameters.NONE, "");
     }
 
     @Override
@@ -32,8 +33,8 @@ public record WebClient(ConnectionPeer peer, boolean isSecured, String host, Web
     }
 
     @Override
-    public SaslChannel sasl(boolean plainAllowed) {
-        return new SaslChannel(
+    public SaslConnectionProperties sasl(boolean plainAllowed) {
+        return new SaslConnectionProperties(
                 isSecured,
                 plainAllowed,
                 ChannelBindings.NONE,

@@ -155,7 +155,7 @@ final class CallStanzaHandlerTest {
                 List.of("bob to bob"),
                 call.chat("bob", "1", "hello").stream().map(ScriptedCall::route).toList());
         assertEquals("bad-request", condition(call.chat("bob", "2", "x".repeat(CallStanzaHandler.MAX_CHAT_CHARS + 1))));
-        for (int i = 0; i < SenderLimiter.Limit.BROADCASTS.burst; i++) {
+        for (int i = 0; i < AccountRateLimiter.Limit.BROADCASTS.burst; i++) {
             call.chat("bob", "flood" + i, "again");
         }
         assertEquals("policy-violation", condition(call.chat("bob", "3", "again")));

@@ -8,7 +8,7 @@ import java.util.Objects;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import org.trestle.node.bridge.link.ServerLink;
+import org.trestle.node.bridge.link.BridgeClusterLink;
 import org.trestle.node.bridge.mesh.MeshBackend;
 import org.trestle.xmpp.feature.calls.CallsFeature;
 import org.trestle.xmpp.feature.calls.live.AdmissionTicket;
@@ -28,7 +28,7 @@ import org.trestle.xmpp.xml.Namespaces;
  * One call on a bridge whose server and clients the test plays. A user's name is also its nickname, and the user
  * {@code owner} owns the space. Each action returns the stanzas that the bridge sent in response.
  */
-final class ScriptedCall implements ServerLink {
+final class ScriptedCall implements BridgeClusterLink {
     static final String NS = " xmlns='" + CallsFeature.NAMESPACE + "'";
 
     private static final String SECRET = "secret";

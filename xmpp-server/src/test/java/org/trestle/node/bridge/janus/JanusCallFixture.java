@@ -14,7 +14,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
 import org.trestle.node.bridge.call.CallRegistry;
 import org.trestle.node.bridge.call.CallStanzaHandler;
-import org.trestle.node.bridge.link.ServerLink;
+import org.trestle.node.bridge.link.BridgeClusterLink;
 import org.trestle.node.bridge.mesh.MeshBackend;
 import org.trestle.xmpp.feature.calls.CallsFeature;
 import org.trestle.xmpp.feature.calls.live.AdmissionTicket;
@@ -28,14 +28,14 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
 
 /** One call in a {@link FakeJanus}. The test plays the server and the pages; the user {@code owner} owns the space. */
-final class JanusCallFixture implements ServerLink {
+final class JanusCallFixture implements BridgeClusterLink {
     static final int CAPACITY = 12;
 
     private static final BareJid CALL = BareJid.of("call@cb1.example.com");
     private static final String SECRET = "secret";
     private static final Instant NOW = Instant.parse("2026-11-21T15:30:00Z");
 
-    final RelayCredentials relays = new RelayCredentials(this);
+    final JanusTurnCredentials relays = new JanusTurnCredentials(this);
     final JanusBackend backend;
     FakeJanus janus;
 

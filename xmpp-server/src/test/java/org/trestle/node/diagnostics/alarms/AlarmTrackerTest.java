@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
-import org.trestle.auth.callbridge.TableCallBridges;
+import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
 import org.trestle.cluster.sim.LocalDirectory;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.cluster.time.Timers;
@@ -144,7 +144,7 @@ final class AlarmTrackerTest implements Timers {
 
     @Test
     void callBridgesThatCannotConnect() throws Exception {
-        TableCallBridges callBridges = new TableCallBridges(new LocalTables(), new SecureRandom());
+        ReplicatedCallBridgeStore callBridges = new ReplicatedCallBridgeStore(new LocalTables(), new SecureRandom());
         callBridges.add("cb1").toCompletableFuture().get(10, TimeUnit.SECONDS);
         LoginJournal journal = new LoginJournal(Runnable::run, () -> now.toEpochMilli());
         BridgeAlarms source = ofBridges(callBridges, new LocalDirectory(), journal);
@@ -162,7 +162,7 @@ final class AlarmTrackerTest implements Timers {
 
     @Test
     void aSecretThatWasCorrected() throws Exception {
-        TableCallBridges callBridges = new TableCallBridges(new LocalTables(), new SecureRandom());
+        ReplicatedCallBridgeStore callBridges = new ReplicatedCallBridgeStore(new LocalTables(), new SecureRandom());
         callBridges.add("cb1").toCompletableFuture().get(10, TimeUnit.SECONDS);
         LoginJournal journal = new LoginJournal(Runnable::run, () -> now.toEpochMilli());
         LocalDirectory directory = new LocalDirectory();
@@ -188,7 +188,7 @@ final class AlarmTrackerTest implements Timers {
 
     @Test
     void unknownCallBridgesRaiseAlarms() throws Exception {
-        TableCallBridges callBridges = new TableCallBridges(new LocalTables(), new SecureRandom());
+        ReplicatedCallBridgeStore callBridges = new ReplicatedCallBridgeStore(new LocalTables(), new SecureRandom());
         LocalDirectory directory = new LocalDirectory();
         LoginJournal journal = new LoginJournal(Runnable::run, () -> now.toEpochMilli());
         BridgeAlarms source = ofBridges(callBridges, directory, journal);
@@ -233,7 +233,8 @@ final class AlarmTrackerTest implements Timers {
                 source.now());
     }
 
-    private BridgeAlarms ofBridges(TableCallBridges callBridges, LocalDirectory directory, LoginJournal journal) {
+    private BridgeAlarms ofBridges(
+            ReplicatedCallBridgeStore callBridges, LocalDirectory directory, LoginJournal journal) {
         ResolvedRefusalTracker settled = new ResolvedRefusalTracker(callBridges, directory, this::now);
         return new BridgeAlarms(
                 callBridges, () -> List.of("example.com"), directory, journal::refusals, settled, this::now);

@@ -9,9 +9,9 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import org.junit.jupiter.api.Test;
 import org.trestle.node.console.Capability;
+import org.trestle.node.console.DiagnosedFunction;
 import org.trestle.node.console.Finding;
 import org.trestle.node.console.Finding.Layer;
-import org.trestle.node.console.ServerFunction;
 
 /** A check that does not finish leaves its functions unverified, whatever the other checks say. */
 final class IncompleteCheckTest {
@@ -19,7 +19,7 @@ final class IncompleteCheckTest {
         List<Finding> run() throws InterruptedException;
     }
 
-    private record Part(String name, Set<ServerFunction> diagnosedFunctions, Check check) implements Capability {
+    private record Part(String name, Set<DiagnosedFunction> diagnosedFunctions, Check check) implements Capability {
         @Override
         public List<Finding> findings() {
             try {
@@ -32,9 +32,9 @@ final class IncompleteCheckTest {
 
     @Test
     void aTimeoutIsNotVerified() throws Exception {
-        Set<ServerFunction> all = EnumSet.allOf(ServerFunction.class);
+        Set<DiagnosedFunction> all = EnumSet.allOf(DiagnosedFunction.class);
         Part proof = new Part("proof", all, () -> List.of(Finding.verified(Layer.NETWORK, all, "seen")));
-        Part stuck = new Part("turn", Set.of(ServerFunction.MEDIA), () -> {
+        Part stuck = new Part("turn", Set.of(DiagnosedFunction.MEDIA), () -> {
             new CountDownLatch(1).await();
             return List.of();
         });

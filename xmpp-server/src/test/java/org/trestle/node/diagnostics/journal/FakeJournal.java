@@ -11,7 +11,7 @@ import java.util.List;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeDownReason;
 import org.trestle.cluster.time.Timers;
-import org.trestle.node.sessions.TextRows;
+import org.trestle.node.sessions.RpcRowCodec;
 
 /** The journal of a night in which the second of three nodes was the leader and was killed. */
 public final class FakeJournal {
@@ -28,9 +28,9 @@ public final class FakeJournal {
                 new TermEntry(3, SECOND, "xmpp2", start, null, null, null),
                 new EpochEntry(SECOND, "xmpp2", 7, null, KILLED, NodeDownReason.KILLED),
                 new TermEntry(4, FIRST, "xmpp1", KILLED.plusMillis(143), "xmpp2", Duration.ofMillis(143), null),
-                new BridgeMove(
+                new BridgeFailoverEntry(
                         "cb1.example.com", "12>40", KILLED.plusMillis(1100), "xmpp2", "xmpp1", Duration.ofMillis(1020)),
-                new BridgeMove("cb2.example.com", "13>", KILLED.plusMillis(200), "xmpp2", null, null),
+                new BridgeFailoverEntry("cb2.example.com", "13>", KILLED.plusMillis(200), "xmpp2", null, null),
                 new EpochEntry(SECOND, "xmpp2", 44, KILLED.plusSeconds(24), null, null));
     }
 
@@ -39,7 +39,7 @@ public final class FakeJournal {
         try {
             Files.write(
                     data.resolve("journal"),
-                    TextRows.encode(night().stream().map(JournalEntry::row).toList()));
+                    RpcRowCodec.encode(night().stream().map(JournalEntry::row).toList()));
         } catch (IOException unwritable) {
             throw new UncheckedIOException(unwritable);
         }

@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.api.Attachment;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.Directory.Cause;
 import org.trestle.cluster.api.NodeId;
@@ -24,7 +24,7 @@ final class JournalRecorderTest {
     private static final NodeId TWO = new NodeId("2f00000000000002");
     private static final String BRIDGE = "cb1.example.com";
 
-    private final Map<String, Attachment> active = new HashMap<>();
+    private final Map<String, ComponentConnectionEntry> active = new HashMap<>();
     private final SimTimers timers = new SimTimers();
     private final Instant start = timers.now();
     private final List<JournalEntry> noted = new ArrayList<>();
@@ -44,13 +44,13 @@ final class JournalRecorderTest {
     }
 
     private void connects(NodeId node, long index) {
-        Attachment attachment = new Attachment(BRIDGE, node, "c" + index, index);
+        ComponentConnectionEntry attachment = new ComponentConnectionEntry(BRIDGE, node, "c" + index, index);
         active.put(BRIDGE, attachment);
         recorder.attached(attachment);
     }
 
-    private void leaves(Cause cause, @Nullable Attachment standby) {
-        Attachment gone = active.remove(BRIDGE);
+    private void leaves(Cause cause, @Nullable ComponentConnectionEntry standby) {
+        ComponentConnectionEntry gone = active.remove(BRIDGE);
         if (standby != null) {
             active.put(BRIDGE, standby);
         }
@@ -66,7 +66,8 @@ final class JournalRecorderTest {
         leaves(Cause.CLOSED, null);
         connects(TWO, 12); // only the call bridge was restarted
         assertEquals(
-                List.of(new BridgeMove(BRIDGE, "5>9", start.plusMillis(700), "xmpp1", "xmpp2", Duration.ofMillis(700))),
+                List.of(new BridgeFailoverEntry(
+                        BRIDGE, "5>9", start.plusMillis(700), "xmpp1", "xmpp2", Duration.ofMillis(700))),
                 noted);
     }
 
@@ -75,9 +76,9 @@ final class JournalRecorderTest {
         connects(ONE, 5);
         leaves(Cause.NODE_LOST, null);
         connects(ONE, 9);
-        BridgeMove lost = new BridgeMove(BRIDGE, "5>", start, "xmpp1", null, null);
-        BridgeMove back =
-                new BridgeMove(BRIDGE, "5>9", start.plusMillis(700), "xmpp1", "xmpp1", Duration.ofMillis(700));
+        BridgeFailoverEntry lost = new BridgeFailoverEntry(BRIDGE, "5>", start, "xmpp1", null, null);
+        BridgeFailoverEntry back =
+                new BridgeFailoverEntry(BRIDGE, "5>9", start.plusMillis(700), "xmpp1", "xmpp1", Duration.ofMillis(700));
         assertEquals(List.of(lost, back), noted);
         assertEquals(
                 1,
@@ -91,10 +92,10 @@ final class JournalRecorderTest {
     @Test
     void aStandbyTakesOverAtOnce() {
         connects(ONE, 5);
-        Attachment standby = active.get(BRIDGE);
+        ComponentConnectionEntry standby = active.get(BRIDGE);
         connects(TWO, 9);
         leaves(Cause.NODE_LOST, standby);
-        assertEquals(new BridgeMove(BRIDGE, "9>5", start, "xmpp2", "xmpp1", null), noted.get(1));
+        assertEquals(new BridgeFailoverEntry(BRIDGE, "9>5", start, "xmpp2", "xmpp1", null), noted.get(1));
     }
 
     @Test

@@ -69,7 +69,7 @@ final class TimelineTest {
                 new TermSummary(
                         term(7, ONE, -60, null),
                         THEN.minusMillis(143),
-                        EndReason.KILLED,
+                        TermOrEpochEndReason.KILLED,
                         Duration.ofMillis(143),
                         List.of()),
                 first());
@@ -80,9 +80,10 @@ final class TimelineTest {
         store.add(term(7, ONE, -60, null));
         store.add(term(8, TWO, 0, 20));
         store.add(end(ONE, 5, 600_000, NodeDownReason.KILLED)); // much later
-        assertEquals(EndReason.LATE, first().reason());
-        store.add(new TermEntry(8, TWO, "xmpp2", THEN, "xmpp1", Duration.ofMillis(31), EndReason.HANDED_OVER));
-        assertEquals(EndReason.HANDED_OVER, first().reason());
+        assertEquals(TermOrEpochEndReason.LATE, first().reason());
+        store.add(
+                new TermEntry(8, TWO, "xmpp2", THEN, "xmpp1", Duration.ofMillis(31), TermOrEpochEndReason.HANDED_OVER));
+        assertEquals(TermOrEpochEndReason.HANDED_OVER, first().reason());
         assertEquals(Duration.ofMillis(31), first().gap(), "the former leader knows the leaderless gap");
     }
 
@@ -91,7 +92,7 @@ final class TimelineTest {
         store.add(term(7, ONE, -60, null));
         store.add(term(8, TWO, 900, null));
         store.add(end(ONE, 5, -1000, NodeDownReason.KILLED));
-        assertEquals(EndReason.KILLED, first().reason());
+        assertEquals(TermOrEpochEndReason.KILLED, first().reason());
         assertEquals(Duration.ofSeconds(901), first().gap());
     }
 

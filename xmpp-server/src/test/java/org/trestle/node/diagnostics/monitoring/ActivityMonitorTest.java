@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
-import org.trestle.auth.callbridge.TableCallBridges;
+import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.Directory;
@@ -49,7 +49,7 @@ final class ActivityMonitorTest {
                 cluster,
                 new BridgeLocations(
                         cluster,
-                        new TableCallBridges(tables, new java.security.SecureRandom()),
+                        new ReplicatedCallBridgeStore(tables, new java.security.SecureRandom()),
                         new SharedSettings(tables)));
     }
 

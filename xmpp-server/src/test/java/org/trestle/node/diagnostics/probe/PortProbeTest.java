@@ -11,13 +11,13 @@ import java.util.Set;
 import org.junit.jupiter.api.Test;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.NodeId;
+import org.trestle.node.console.DiagnosedFunction;
 import org.trestle.node.console.Finding;
-import org.trestle.node.console.ServerFunction;
 import org.trestle.node.dns.DnsResolver;
 import org.trestle.node.sessions.ClusterQuery;
 import org.trestle.node.sessions.FakeNodeRpc;
 import org.trestle.node.sessions.TestMembers;
-import org.trestle.node.settings.DnsState;
+import org.trestle.node.settings.LocalDnsSettings;
 
 /** Tests three nodes that probe each other's ports. */
 final class PortProbeTest {
@@ -40,7 +40,7 @@ final class PortProbeTest {
                 new PortProbe.Parts(
                         cluster,
                         new ClusterQuery(cluster),
-                        new DnsResolver(() -> DnsState.SYSTEM_DEFAULT, List::of),
+                        new DnsResolver(() -> LocalDnsSettings.SYSTEM_DEFAULT, List::of),
                         5223,
                         shared.getOrDefault(self, 0),
                         () -> open.getOrDefault(self, true),
@@ -74,7 +74,7 @@ final class PortProbeTest {
         three.add("10.61.7.1:5222");
         Finding finding = seen().get(0);
         assertEquals("no other node can reach port 5222 of node1: no answer", finding.description());
-        assertEquals(Set.of(ServerFunction.LOGINS), finding.stops());
+        assertEquals(Set.of(DiagnosedFunction.LOGINS), finding.stops());
         open.put(ONE, false);
         assertEquals(List.of(), seen(), "XMPP is disabled on that node");
     }
@@ -92,7 +92,7 @@ final class PortProbeTest {
     void connectedCallBridgesProveThatThePortIsReachable() {
         two.add("10.61.7.1:5223");
         three.add("10.61.7.1:5223");
-        assertEquals(Set.of(ServerFunction.BRIDGES), seen().get(0).stops());
+        assertEquals(Set.of(DiagnosedFunction.BRIDGES), seen().get(0).stops());
         bridgesConnected = true;
         assertEquals(Set.of(), seen().get(0).stops());
     }
@@ -102,15 +102,17 @@ final class PortProbeTest {
         two.addAll(Set.of("10.61.7.1:5222", "10.61.7.1:5223"));
         three.addAll(two);
         shared.put(ONE, 443);
-        assertEquals(Set.of(ServerFunction.LOGINS), seen().get(0).stops(), "the shared port has not been probed");
+        assertEquals(Set.of(DiagnosedFunction.LOGINS), seen().get(0).stops(), "the shared port has not been probed");
         shared.put(TWO, 443);
         assertEquals(Set.of(), seen().get(0).stops());
         assertEquals(
                 "no other node can reach port 5222 of node1: no answer; users can connect through the shared port of node1",
                 seen().get(0).description());
         assertEquals(
-                Set.of(ServerFunction.BRIDGES), seen().get(1).stops(), "the shared port does not serve call bridges");
+                Set.of(DiagnosedFunction.BRIDGES),
+                seen().get(1).stops(),
+                "the shared port does not serve call bridges");
         two.add("10.61.7.1:443");
-        assertEquals(Set.of(ServerFunction.LOGINS), seen().get(0).stops());
+        assertEquals(Set.of(DiagnosedFunction.LOGINS), seen().get(0).stops());
     }
 }

@@ -83,7 +83,7 @@ public final class FakeReachability {
         return new ReachabilityCommands(
                 store,
                 new ReachabilityCommands.Dependencies(
-                        lifetime -> null, () -> false, EdgeTargets.NONE, new SecureRandom()));
+                        lifetime -> null, () -> false, EdgeProbeTargets.NONE, new SecureRandom()));
     }
 
     /** Records a login, an allocation over UDP and a relayed packet, all from this address. */

@@ -15,15 +15,15 @@ import java.util.Map;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
-import org.trestle.edge.protocol.EdgeProfile;
+import org.trestle.edge.protocol.AdvertisedEdgeConfig;
 import org.trestle.edge.protocol.EdgeReport;
 import org.trestle.edge.protocol.EdgeReport.Activity;
 import org.trestle.edge.protocol.EdgeReport.RelayState;
 import org.trestle.edge.protocol.TunnelIdentity;
 import org.trestle.net.ServerIdentity;
 import org.trestle.node.console.CheckOutcome;
+import org.trestle.node.console.DiagnosedFunction;
 import org.trestle.node.console.Finding;
-import org.trestle.node.console.ServerFunction;
 import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.diagnostics.doctor.DoctorReport;
 import org.trestle.node.edge.EdgeRecord;
@@ -72,8 +72,8 @@ final class EdgeFindingsTest {
         return new ServerIdentity(made.key(), List.of(made.certificate()), "key", "crt", null);
     }
 
-    private EdgeProfile profile() {
-        return new EdgeProfile(
+    private AdvertisedEdgeConfig profile() {
+        return new AdvertisedEdgeConfig(
                 address(publicAddress), 443, 5222, 80, 3478, 0, "turn.example.net", 24000, 29999, 3000, 0);
     }
 
@@ -98,14 +98,15 @@ final class EdgeFindingsTest {
 
     private Finding first() {
         List<Finding> all = new ArrayList<>(TunnelFindings.of(List.of(edge())));
-        new NameFindings(List.of(edge()), published, List.of("xmpp1.example.com"), List.of("example.com"), dns, NOW)
+        new PublishedNameFindings(
+                        List.of(edge()), published, List.of("xmpp1.example.com"), List.of("example.com"), dns, NOW)
                 .all().stream()
                         .filter(finding -> !finding.description().startsWith("no name is published"))
                         .forEach(all::add);
         if (failure == null) {
             all.addAll(RelayFindings.of(edge(), profile(), report(), KEYS, probe));
         }
-        all.add(Finding.verified(Finding.Layer.LOGIN, Set.of(ServerFunction.LOGINS), "a user logged in"));
+        all.add(Finding.verified(Finding.Layer.LOGIN, Set.of(DiagnosedFunction.LOGINS), "a user logged in"));
         return new DoctorReport(all, false).checks().get(0);
     }
 

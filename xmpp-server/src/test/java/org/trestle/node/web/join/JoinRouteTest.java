@@ -20,7 +20,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
-import org.trestle.auth.accounts.TableAccounts;
+import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.auth.scram.KeyDerivation;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeAddress;
@@ -47,7 +47,8 @@ final class JoinRouteTest {
     private static final Pattern USER = Pattern.compile("\"user\":\"(guest\\d{12}@example\\.com)\"");
 
     private final KeyDerivation derivation = new KeyDerivation(new SecureRandom(), 2, 64);
-    private final TableAccounts accounts = new TableAccounts(new LocalTables(), derivation, () -> NOW);
+    private final ReplicatedAccountStore accounts =
+            new ReplicatedAccountStore(new LocalTables(), derivation, () -> NOW);
     private final AtomicLong nanos = new AtomicLong();
     private final List<Element> asked = new CopyOnWriteArrayList<>();
     private final FakeNodeRpc second = new FakeNodeRpc(Map.of());

@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Operator;
-import org.trestle.auth.accounts.Operators;
+import org.trestle.auth.accounts.OperatorAccountStore;
 import org.trestle.auth.accounts.PasswordStore;
-import org.trestle.auth.accounts.TableAccounts;
+import org.trestle.auth.accounts.ReplicatedAccountStore;
 import org.trestle.auth.attempts.LoginRateLimiter;
 import org.trestle.auth.cert.ClientCertificates;
 import org.trestle.auth.keys.ClusterKey;
@@ -31,8 +31,8 @@ public final class TestAdminAccounts implements AutoCloseable, LoginListener {
     public final LocalTables tables = new LocalTables();
     private final SecureRandom random = new SecureRandom();
     private final KeyDerivation derivation = new KeyDerivation(random, 2, 64);
-    public final TableAccounts accounts = new TableAccounts(tables, derivation);
-    public final Operators operators = new Operators(tables, derivation);
+    public final ReplicatedAccountStore accounts = new ReplicatedAccountStore(tables, derivation);
+    public final OperatorAccountStore operators = new OperatorAccountStore(tables, derivation);
     public final SaslMechanisms mechanisms;
     public final AdminAuthenticator administrators;
 

@@ -6,7 +6,7 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 import org.trestle.auth.callbridge.CallBridges;
-import org.trestle.auth.callbridge.TableCallBridges;
+import org.trestle.auth.callbridge.ReplicatedCallBridgeStore;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.Directory;
@@ -20,7 +20,7 @@ import org.trestle.cluster.sim.LocalDirectory;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.xmpp.feature.calls.live.CallAdmission;
 import org.trestle.xmpp.feature.calls.live.LiveCallStore;
-import org.trestle.xmpp.feature.calls.live.SpaceHost;
+import org.trestle.xmpp.feature.calls.live.SpaceHostingBridge;
 import org.trestle.xmpp.feature.calls.space.GuestPolicyStore;
 import org.trestle.xmpp.feature.calls.space.Space;
 import org.trestle.xmpp.feature.calls.space.SpaceField;
@@ -33,7 +33,7 @@ public final class SpaceFixture implements Cluster {
     private final SecureRandom random = new SecureRandom();
 
     public volatile Instant now = Instant.parse("2026-11-21T15:30:00Z");
-    public final CallBridges callBridges = new TableCallBridges(tables, random);
+    public final CallBridges callBridges = new ReplicatedCallBridgeStore(tables, random);
     public final SpaceStore spaces = new SpaceStore(tables, random);
     public final GuestPolicyStore policy = new GuestPolicyStore(tables);
     public final LiveCallStore calls = new LiveCallStore(this, () -> now, random);
@@ -52,7 +52,7 @@ public final class SpaceFixture implements Cluster {
         String domain = name + ".example.com";
         await(callBridges.add(name));
         await(directory.attach(domain, domain));
-        await(calls.hosts().register(new SpaceHost(domain, "instance", self().value(), "mesh", 6)));
+        await(calls.hosts().register(new SpaceHostingBridge(domain, "instance", self().value(), "mesh", 6)));
     }
 
     @Override

@@ -25,7 +25,7 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.node.diagnostics.alarms.Alarm;
 import org.trestle.node.diagnostics.alarms.AlarmTracker;
 import org.trestle.node.diagnostics.alarms.AlarmTracker.ActiveAlarm;
-import org.trestle.node.sessions.TextRows;
+import org.trestle.node.sessions.RpcRowCodec;
 
 /**
  * Sends a notification when an alarm is raised and another when it clears. The first node to record the alarm in a
@@ -180,7 +180,7 @@ public final class AlarmNotifier implements AutoCloseable {
 
     /** Returns whether this node is responsible for reporting that the alarm has cleared. */
     private boolean isResponsibleFor(Row row) {
-        String owner = TextRows.decode(row.value()).get(0).get(0);
+        String owner = RpcRowCodec.decode(row.value()).get(0).get(0);
         ClusterStatus status = cluster.status();
         boolean there =
                 status.peers().stream().anyMatch(peer -> peer.id().value().equals(owner) && peer.up());
@@ -201,7 +201,7 @@ public final class AlarmNotifier implements AutoCloseable {
     }
 
     private byte[] row(Alarm alarm) {
-        return TextRows.encode(List.of(List.of(
+        return RpcRowCodec.encode(List.of(List.of(
                 cluster.self().value(),
                 alarm.type(),
                 alarm.about(),
@@ -211,7 +211,7 @@ public final class AlarmNotifier implements AutoCloseable {
     }
 
     private static Alarm alarm(Row row) {
-        List<String> texts = TextRows.decode(row.value()).get(0);
+        List<String> texts = RpcRowCodec.decode(row.value()).get(0);
         return new Alarm(texts.get(1), texts.get(2), texts.get(3), texts.get(4), texts.get(5));
     }
 

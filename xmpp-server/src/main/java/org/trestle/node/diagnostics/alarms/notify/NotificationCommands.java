@@ -4,20 +4,20 @@ import java.util.List;
 import org.trestle.node.console.Capability;
 import org.trestle.node.console.CommandDefinition;
 import org.trestle.node.console.ConsoleCommand;
-import org.trestle.node.console.Fields;
-import org.trestle.node.console.Schema;
+import org.trestle.node.console.OutputFields;
+import org.trestle.node.console.OutputSchema;
 import org.trestle.node.diagnostics.alarms.notify.AlarmNotifier.TestResult;
 import org.trestle.node.shell.ConsoleException;
 import org.trestle.turn.journal.TerminalEscaper;
 
 /** The {@code xmpp alarms test} command. */
 public final class NotificationCommands implements Capability {
-    private static final Fields<TestResult> ANSWER = Fields.<TestResult>of()
-            .with("way", Schema.TEXT, TestResult::channel)
-            .with("works", Schema.FLAG, TestResult::works)
-            .with("answer", Schema.TEXT, TestResult::response);
+    private static final OutputFields<TestResult> ANSWER = OutputFields.<TestResult>of()
+            .with("way", OutputSchema.TEXT, TestResult::channel)
+            .with("works", OutputSchema.FLAG, TestResult::works)
+            .with("answer", OutputSchema.TEXT, TestResult::response);
 
-    private static final Fields<List<TestResult>> ANSWERS = Fields.lines(
+    private static final OutputFields<List<TestResult>> ANSWERS = OutputFields.lines(
                     "ways",
                     ANSWER,
                     answer -> (answer.works() ? "SUCCESS: " : "FAILURE: ")

@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.security.cert.CertificateException;
 import javax.net.ssl.SSLContext;
 import org.jspecify.annotations.Nullable;
-import org.trestle.net.ServerTrust;
+import org.trestle.net.RemoteServerTrustManager;
 import org.trestle.node.console.SecretFileParser;
 import org.trestle.node.shell.ConsoleException;
 
@@ -36,12 +36,12 @@ final class NotificationFiles {
     static SSLContext trust(@Nullable Path file, String option) throws IOException {
         String remedy = "put the certificate of that certificate authority in a file and set " + option;
         if (file == null) {
-            return ServerTrust.context(null, remedy);
+            return RemoteServerTrustManager.context(null, remedy);
         }
         String pem = new String(read(file), StandardCharsets.US_ASCII);
         try {
-            if (!ServerTrust.certificates(pem).isEmpty()) {
-                return ServerTrust.context(pem, remedy);
+            if (!RemoteServerTrustManager.certificates(pem).isEmpty()) {
+                return RemoteServerTrustManager.context(pem, remedy);
             }
         } catch (CertificateException unreadable) {
             throw new IOException(file + " contains no PEM certificates: " + unreadable.getMessage(), unreadable);

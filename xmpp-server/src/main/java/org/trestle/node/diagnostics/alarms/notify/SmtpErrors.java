@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import javax.net.ssl.SSLException;
 import org.eclipse.angus.mail.smtp.SMTPAddressFailedException;
-import org.trestle.net.ServerTrust;
+import org.trestle.net.RemoteServerTrustManager;
 import org.trestle.node.diagnostics.alarms.notify.NotificationConfig.Mail;
 import org.trestle.node.diagnostics.alarms.notify.NotificationConfig.Security;
 
@@ -34,7 +34,7 @@ final class SmtpErrors {
     }
 
     static String describe(MessagingException refused, Mail config) {
-        String certificate = ServerTrust.explanation(refused);
+        String certificate = RemoteServerTrustManager.explanation(refused);
         if (certificate != null) {
             return certificate;
         }

@@ -18,7 +18,7 @@ import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLException;
-import org.trestle.net.ServerTrust;
+import org.trestle.net.RemoteServerTrustManager;
 import org.trestle.node.diagnostics.alarms.notify.NotificationConfig.Webhook;
 
 /**
@@ -57,7 +57,8 @@ record WebhookChannel(Webhook config) implements NotificationChannel {
             throw new IOException("the server did not respond within " + TIMEOUT.toSeconds() + " s", failure);
         } catch (SSLException refused) {
             throw new IOException(
-                    Objects.requireNonNullElse(ServerTrust.explanation(refused), refused.getMessage()), refused);
+                    Objects.requireNonNullElse(RemoteServerTrustManager.explanation(refused), refused.getMessage()),
+                    refused);
         } finally {
             connection.disconnect();
         }

@@ -8,7 +8,7 @@ import java.util.Base64;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.keys.Hmac;
-import org.trestle.cluster.api.ByteFormat;
+import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * Proof that an account was admitted to a call. It is signed with the secret of the call bridge, which the bridge and
@@ -39,7 +39,7 @@ public record AdmissionTicket(
     public static final Duration LIFETIME = Duration.ofSeconds(60);
 
     private static final int MAX_CHARS = 4096;
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
     private static final byte[] PURPOSE = "trestle admission ticket\0".getBytes(StandardCharsets.UTF_8);
 
     /** The kinds of tickets. Their names are part of the encoding. */

@@ -9,7 +9,7 @@ import org.trestle.auth.ErrorCategory;
 import org.trestle.auth.callbridge.CallBridge;
 import org.trestle.auth.callbridge.CallBridges;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.xmpp.feature.calls.live.AdmissionResult.Admitted;
 import org.trestle.xmpp.feature.calls.live.AdmissionResult.Denied;
 import org.trestle.xmpp.feature.calls.live.AdmissionResult.Reason;
@@ -142,7 +142,7 @@ public final class CallAdmission {
     }
 
     private AdmissionResult issue(Space space, LiveCall call, String account, String nickname, Kind kind) {
-        SpaceHost host = calls.hosts().available(call.bridge());
+        SpaceHostingBridge host = calls.hosts().available(call.bridge());
         String secret = host == null ? null : secretOf(host.name());
         if (host == null || secret == null) {
             return new Denied(Reason.UNAVAILABLE, "the call bridge " + call.bridge() + " has just disconnected");
@@ -178,8 +178,9 @@ public final class CallAdmission {
     }
 
     private static AdmissionResult denial(Throwable failure) {
-        boolean ended = Failures.cause(failure) instanceof SpaceException refused
+        boolean ended = FailureCauses.cause(failure) instanceof SpaceException refused
                 && refused.category() == ErrorCategory.MISSING;
-        return new Denied(ended ? Reason.ENDED : Reason.UNAVAILABLE, Failures.describe(Failures.cause(failure)));
+        return new Denied(
+                ended ? Reason.ENDED : Reason.UNAVAILABLE, FailureCauses.describe(FailureCauses.cause(failure)));
     }
 }

@@ -6,7 +6,7 @@ import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.Stream;
-import org.trestle.cluster.api.ByteFormat;
+import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * The replicated record of the call that is running in a space. It also assigns the call to exactly one call bridge.
@@ -38,7 +38,7 @@ public record LiveCall(
     public static final int MAX_MEMBERS = 100;
 
     private static final int MAX_REMOVED = 100;
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     /**
      * A participant.
@@ -150,7 +150,7 @@ public record LiveCall(
                         list(in, each -> each.readUTF())));
     }
 
-    private static <T> List<T> list(DataInputStream in, ByteFormat.Reader<T> element) throws IOException {
+    private static <T> List<T> list(DataInputStream in, VersionedEncoding.Reader<T> element) throws IOException {
         List<T> all = new ArrayList<>();
         for (int left = in.readInt(); left > 0; left--) {
             all.add(element.read(in));

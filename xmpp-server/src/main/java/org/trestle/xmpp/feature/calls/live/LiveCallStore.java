@@ -126,16 +126,17 @@ public final class LiveCallStore {
     private String leastBusyHost() {
         Map<String, Long> load =
                 list().stream().collect(Collectors.groupingBy(LiveCall::bridge, Collectors.counting()));
-        List<SpaceHost> available = hosts.available();
+        List<SpaceHostingBridge> available = hosts.available();
         return available.stream()
-                .map(SpaceHost::domain)
-                .filter(domain -> load.getOrDefault(domain, 0L) < SpaceHost.MAX_CALLS)
+                .map(SpaceHostingBridge::domain)
+                .filter(domain -> load.getOrDefault(domain, 0L) < SpaceHostingBridge.MAX_CALLS)
                 .min(Comparator.comparing(domain -> load.getOrDefault(domain, 0L)))
                 .orElseThrow(() -> new SpaceException(
                         ErrorCategory.BUSY,
                         available.isEmpty()
                                 ? "no call bridge that hosts spaces is connected (\"bridge status\")"
-                                : "every call bridge has reached its limit of " + SpaceHost.MAX_CALLS + " calls"));
+                                : "every call bridge has reached its limit of " + SpaceHostingBridge.MAX_CALLS
+                                        + " calls"));
     }
 
     public CompletionStage<LiveCall> lock(LiveCall call, boolean locked) {

@@ -23,23 +23,25 @@ public final class SpaceHostStore {
     }
 
     /** Returns the available bridges, ordered by domain. */
-    public List<SpaceHost> available() {
+    public List<SpaceHostingBridge> available() {
         return cluster.tables().rows(TABLE).stream()
                 .filter(row -> cluster.directory().active(row.key()) != null)
-                .map(row -> SpaceHost.decode(row.value()))
+                .map(row -> SpaceHostingBridge.decode(row.value()))
                 .toList();
     }
 
     /** Returns the bridge with this domain, or null if it is not available. */
-    public @Nullable SpaceHost available(String domain) {
+    public @Nullable SpaceHostingBridge available(String domain) {
         Row row = cluster.tables().get(TABLE, domain);
-        return row == null || cluster.directory().active(domain) == null ? null : SpaceHost.decode(row.value());
+        return row == null || cluster.directory().active(domain) == null
+                ? null
+                : SpaceHostingBridge.decode(row.value());
     }
 
     /** Records a bridge. Nothing is committed if its row is already up to date. */
-    public CompletionStage<?> register(SpaceHost host) {
+    public CompletionStage<?> register(SpaceHostingBridge host) {
         Row row = cluster.tables().get(TABLE, host.domain());
-        return row != null && SpaceHost.decode(row.value()).equals(host)
+        return row != null && SpaceHostingBridge.decode(row.value()).equals(host)
                 ? CompletableFuture.completedFuture(null)
                 : cluster.tables()
                         .commit(Change.of()
@@ -51,9 +53,9 @@ public final class SpaceHostStore {
      * Deletes the row of a bridge if it still equals {@code host}. The row is kept if the bridge has since restarted,
      * or now sends its heartbeats to another node.
      */
-    public CompletionStage<?> unregister(SpaceHost host) {
+    public CompletionStage<?> unregister(SpaceHostingBridge host) {
         Row row = cluster.tables().get(TABLE, host.domain());
-        return row == null || !SpaceHost.decode(row.value()).equals(host)
+        return row == null || !SpaceHostingBridge.decode(row.value()).equals(host)
                 ? CompletableFuture.completedFuture(null)
                 : cluster.tables()
                         .commit(Change.of()

@@ -17,11 +17,11 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.auth.ErrorCategory;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.UnreadableException;
+import org.trestle.cluster.api.UnreadableDataException;
+import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * Stores the spaces (permanent call addresses) of the cluster. Each call ID and URI has an index row that is written
@@ -35,7 +35,7 @@ public final class SpaceStore {
     private static final String TABLE = "spaces";
     private static final String INDEX = "space-addresses";
     private static final String USERS = "users";
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
     private static final int MAX_ATTEMPTS = 10;
     private static final int SECRET_BYTES = 16;
     private static final int CALL_ID_DIGITS = 9;
@@ -283,7 +283,7 @@ public final class SpaceStore {
                 }
                 return new Space(row.key(), values);
             });
-        } catch (UnreadableException unreadable) {
+        } catch (UnreadableDataException unreadable) {
             log.warn("{}", unreadable.about("the row of the space " + row.key()));
             return null;
         }

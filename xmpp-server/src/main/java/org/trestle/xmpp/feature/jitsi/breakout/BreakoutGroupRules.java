@@ -2,7 +2,7 @@ package org.trestle.xmpp.feature.jitsi.breakout;
 
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.accounts.AnonymousNames;
+import org.trestle.auth.accounts.AnonymousUsernames;
 import org.trestle.xmpp.feature.jitsi.Jitsi;
 import org.trestle.xmpp.feature.jitsi.JitsiInstallation;
 import org.trestle.xmpp.feature.muc.model.RoomRules;
@@ -54,7 +54,7 @@ record BreakoutGroupRules(BreakoutService breakout) implements RoomRules {
      */
     private static boolean belongsToAnotherUser(String nick, @Nullable String local) {
         return local != null
-                && AnonymousNames.matchesFormat(local)
+                && AnonymousUsernames.matchesFormat(local)
                 && ANONYMOUS_NICK.matcher(nick).matches()
                 && !local.startsWith(nick);
     }

@@ -33,16 +33,16 @@ final class KeyDownloader {
     private KeyDownloader() {}
 
     /** Downloads and parses the key file. The stage never fails; a failure is returned as a result. */
-    static CompletionStage<KeyLookup> download(URI address) {
+    static CompletionStage<KeyLookupResult> download(URI address) {
         ByteArrayOutputStream body = new ByteArrayOutputStream();
-        CompletableFuture<KeyLookup> result = new CompletableFuture<>();
+        CompletableFuture<KeyLookupResult> result = new CompletableFuture<>();
         CompletableFuture<HttpResponse<Void>> exchange = Http.CLIENT.sendAsync(
                 HttpRequest.newBuilder(address).build(),
                 HttpResponse.BodyHandlers.ofByteArrayConsumer(part -> part.ifPresent(bytes -> {
                     if (body.size() + bytes.length <= SigningKeys.MAX_FILE_BYTES) {
                         body.writeBytes(bytes);
                     } else {
-                        result.complete(new KeyLookup.Failed(
+                        result.complete(new KeyLookupResult.Failed(
                                 "the key server's answer exceeds " + (SigningKeys.MAX_FILE_BYTES >> 10) + " KiB"));
                     }
                 })));
@@ -55,38 +55,38 @@ final class KeyDownloader {
                 .whenComplete((lookup, none) -> exchange.cancel(true));
     }
 
-    private static KeyLookup read(int status, byte[] body) {
+    private static KeyLookupResult read(int status, byte[] body) {
         // Amazon S3 answers 403 for a missing object if the client may not list the bucket.
         if (status == 403 || status == 404 || status == 410) {
-            return new KeyLookup.Absent(status);
+            return new KeyLookupResult.Absent(status);
         }
         if (status != 200) {
-            return new KeyLookup.Failed("the key server answered with HTTP status " + status
+            return new KeyLookupResult.Failed("the key server answered with HTTP status " + status
                     + (status / 100 == 3 ? ", and redirects are not followed" : ""));
         }
         try {
             SigningKeys keys = SigningKeys.parse(body);
             return keys == null
-                    ? new KeyLookup.Failed("the key server's answer contains no public key")
-                    : new KeyLookup.Found(keys);
+                    ? new KeyLookupResult.Failed("the key server's answer contains no public key")
+                    : new KeyLookupResult.Found(keys);
         } catch (KeyFormatException unusable) {
-            return new KeyLookup.Failed("the key server's answer contains " + unusable.getMessage());
+            return new KeyLookupResult.Failed("the key server's answer contains " + unusable.getMessage());
         }
     }
 
-    private static KeyLookup failed(Throwable failure) {
+    private static KeyLookupResult failed(Throwable failure) {
         String reason = "the connection to the key server broke";
         for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
             if (cause instanceof TimeoutException || cause instanceof HttpTimeoutException) {
-                return new KeyLookup.Failed("the key server did not answer within " + TIMEOUT.toSeconds() + " s");
+                return new KeyLookupResult.Failed("the key server did not answer within " + TIMEOUT.toSeconds() + " s");
             } else if (cause instanceof SSLException) {
-                return new KeyLookup.Failed("TLS with the key server failed; its certificate may not be trusted");
+                return new KeyLookupResult.Failed("TLS with the key server failed; its certificate may not be trusted");
             } else if (cause instanceof UnresolvedAddressException) {
-                return new KeyLookup.Failed("the key server's host name is not in DNS");
+                return new KeyLookupResult.Failed("the key server's host name is not in DNS");
             } else if (cause instanceof ConnectException) {
                 reason = "the key server does not accept connections";
             }
         }
-        return new KeyLookup.Failed(reason);
+        return new KeyLookupResult.Failed(reason);
     }
 }

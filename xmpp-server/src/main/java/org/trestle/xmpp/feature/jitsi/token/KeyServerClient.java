@@ -26,7 +26,7 @@ final class KeyServerClient {
     }
 
     /** Finds the key with this ID. The stage never fails; a failure is returned as a result. */
-    CompletionStage<KeyLookup> find(String server, @Nullable String id) {
+    CompletionStage<KeyLookupResult> find(String server, @Nullable String id) {
         URI keySet = URI.create(server);
         if (id == null || hasKey(cache.cached(keySet), id)) {
             return inKeySet(keySet, id);
@@ -36,32 +36,32 @@ final class KeyServerClient {
                 : either(inDirectory(server, id), () -> inKeySet(keySet, id));
     }
 
-    private static boolean hasKey(@Nullable KeyLookup keySet, String id) {
-        return keySet instanceof KeyLookup.Found found
+    private static boolean hasKey(@Nullable KeyLookupResult keySet, String id) {
+        return keySet instanceof KeyLookupResult.Found found
                 && found.keys().keys().stream().anyMatch(key -> id.equals(key.id()));
     }
 
     /** Tries a second lookup if the first finds no key. If both fail, the failure of the first is reported. */
-    private static CompletionStage<KeyLookup> either(
-            CompletionStage<KeyLookup> first, Supplier<CompletionStage<KeyLookup>> second) {
-        return first.thenCompose(result -> result instanceof KeyLookup.Found
+    private static CompletionStage<KeyLookupResult> either(
+            CompletionStage<KeyLookupResult> first, Supplier<CompletionStage<KeyLookupResult>> second) {
+        return first.thenCompose(result -> result instanceof KeyLookupResult.Found
                 ? CompletableFuture.completedFuture(result)
-                : second.get().thenApply(other -> other instanceof KeyLookup.Found ? other : result));
+                : second.get().thenApply(other -> other instanceof KeyLookupResult.Found ? other : result));
     }
 
     /**
      * Looks the key up in a JWK set. If the cached set lacks the key ID, the set is downloaded again before it expires,
      * because the issuer may have rotated its keys.
      */
-    private CompletionStage<KeyLookup> inKeySet(URI address, @Nullable String id) {
+    private CompletionStage<KeyLookupResult> inKeySet(URI address, @Nullable String id) {
         return cache.get(address, PublicKeyCache.KEY_TTL, true)
-                .thenCompose(result -> result instanceof KeyLookup.Found found
+                .thenCompose(result -> result instanceof KeyLookupResult.Found found
                                 && found.keys().withId(id).isEmpty()
                         ? cache.get(address, PublicKeyCache.RETRY_INTERVAL, true)
                         : CompletableFuture.completedFuture(result));
     }
 
-    private CompletionStage<KeyLookup> inDirectory(String server, String id) {
+    private CompletionStage<KeyLookupResult> inDirectory(String server, String id) {
         return cache.get(address(server, id), PublicKeyCache.KEY_TTL, false);
     }
 

@@ -33,17 +33,17 @@ final class PublicKeyCache {
     static final int MAX_WAITING_LOGINS = 10_000;
     private static final int MAX_DOWNLOADS = 256;
 
-    private static final KeyLookup BUSY =
-            new KeyLookup.Failed("too many logins are waiting for the key server; try again");
+    private static final KeyLookupResult BUSY =
+            new KeyLookupResult.Failed("too many logins are waiting for the key server; try again");
 
-    private record Entry(KeyLookup result, long atNanos) {}
+    private record Entry(KeyLookupResult result, long atNanos) {}
 
     private static final class Download {
-        final CompletableFuture<KeyLookup> result = new CompletableFuture<>();
+        final CompletableFuture<KeyLookupResult> result = new CompletableFuture<>();
         int waiting;
     }
 
-    private final Function<URI, CompletionStage<KeyLookup>> downloader;
+    private final Function<URI, CompletionStage<KeyLookupResult>> downloader;
     private final LongSupplier nanos;
     private final ReentrantLock lock = new ReentrantLock();
     private final Map<URI, Entry> found = new LinkedHashMap<>(16, 0.75f, true);
@@ -51,14 +51,14 @@ final class PublicKeyCache {
     private final Map<URI, Download> downloads = new HashMap<>();
     private int waiting;
 
-    PublicKeyCache(Function<URI, CompletionStage<KeyLookup>> downloader, LongSupplier nanos) {
+    PublicKeyCache(Function<URI, CompletionStage<KeyLookupResult>> downloader, LongSupplier nanos) {
         this.downloader = downloader;
         this.nanos = nanos;
     }
 
     /** Returns the keys that were last found at this URL, whatever their age, or null. */
     @Nullable
-    KeyLookup cached(URI address) {
+    KeyLookupResult cached(URI address) {
         lock.lock();
         try {
             Entry known = found.get(address);
@@ -74,7 +74,7 @@ final class PublicKeyCache {
      * @param maxAge the age from which cached keys are downloaded again
      * @param configured whether the operator has chosen the URL, which exempts it from the limit on downloads
      */
-    CompletionStage<KeyLookup> get(URI address, Duration maxAge, boolean configured) {
+    CompletionStage<KeyLookupResult> get(URI address, Duration maxAge, boolean configured) {
         Download download;
         boolean first;
         lock.lock();
@@ -100,7 +100,7 @@ final class PublicKeyCache {
         if (first) {
             CompletableFuture.completedFuture(address)
                     .thenCompose(downloader)
-                    .exceptionally(invalid -> new KeyLookup.Failed("the key server's URL cannot be used"))
+                    .exceptionally(invalid -> new KeyLookupResult.Failed("the key server's URL cannot be used"))
                     .thenAccept(result -> download.result.complete(finish(address, download, result)));
         }
         return download.result;
@@ -113,16 +113,16 @@ final class PublicKeyCache {
         return sameHost >= MAX_DOWNLOADS_PER_HOST || downloads.size() >= MAX_DOWNLOADS;
     }
 
-    private KeyLookup finish(URI address, Download download, KeyLookup result) {
+    private KeyLookupResult finish(URI address, Download download, KeyLookupResult result) {
         lock.lock();
         try {
             downloads.remove(address);
             waiting -= download.waiting;
             failures.remove(address);
-            if (result instanceof KeyLookup.Absent) {
+            if (result instanceof KeyLookupResult.Absent) {
                 found.remove(address); // Drop the cached key: the issuer has withdrawn it.
             }
-            Map<URI, Entry> table = result instanceof KeyLookup.Found ? found : failures;
+            Map<URI, Entry> table = result instanceof KeyLookupResult.Found ? found : failures;
             table.put(address, new Entry(result, nanos.getAsLong()));
             if (table.size() > MAX_FILES) {
                 table.remove(table.keySet().iterator().next());
@@ -133,7 +133,7 @@ final class PublicKeyCache {
         }
     }
 
-    private KeyLookup staleOr(@Nullable Entry known, KeyLookup result) {
+    private KeyLookupResult staleOr(@Nullable Entry known, KeyLookupResult result) {
         return known != null && isYounger(known, STALE_KEY_TTL) ? known.result() : result;
     }
 

@@ -10,7 +10,7 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.attempts.LoginRefusal;
 import org.trestle.auth.sasl.FastLogin;
-import org.trestle.auth.sasl.SaslChannel;
+import org.trestle.auth.sasl.SaslConnectionProperties;
 import org.trestle.auth.sasl.SaslExchange;
 import org.trestle.auth.sasl.SaslMechanisms;
 import org.trestle.auth.sasl.SaslOffer;
@@ -36,12 +36,12 @@ public final class TokenMechanisms implements SaslMechanisms {
     }
 
     @Override
-    public SaslOffer offer(String domain, SaslChannel channel) {
+    public SaslOffer offer(String domain, SaslConnectionProperties channel) {
         return offer(domain, channel, null);
     }
 
     @Override
-    public SaslOffer offer(String domain, SaslChannel channel, @Nullable String announced) {
+    public SaslOffer offer(String domain, SaslConnectionProperties channel, @Nullable String announced) {
         SaslOffer offer = others.offer(domain, channel, announced);
         if (offer.mechanisms().contains(ANONYMOUS) || TokenSettings.of(tables, domain) == null) {
             return offer;

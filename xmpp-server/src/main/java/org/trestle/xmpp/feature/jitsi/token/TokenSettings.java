@@ -2,10 +2,10 @@ package org.trestle.xmpp.feature.jitsi.token;
 
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.VersionedEncoding;
 
 /**
  * The token settings of a domain.
@@ -17,7 +17,7 @@ import org.trestle.cluster.api.Tables;
  */
 public record TokenSettings(String issuer, KeyType proof, String key, boolean guests, boolean tenants) {
     private static final String TABLE = "jitsi-tokens";
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     /** How the signature of a token is verified. */
     public enum KeyType {

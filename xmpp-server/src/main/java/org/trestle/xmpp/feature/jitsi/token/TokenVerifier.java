@@ -72,7 +72,7 @@ final class TokenVerifier {
         }
         return keyServer
                 .find(settings.key(), header.keyId())
-                .thenApply(lookup -> lookup instanceof KeyLookup.Found found
+                .thenApply(lookup -> lookup instanceof KeyLookupResult.Found found
                         ? verify(settings, token, header, found.keys())
                         : describeLookup(lookup, header));
     }
@@ -177,13 +177,13 @@ final class TokenVerifier {
                 : "the token is not a JWT, which has three parts separated by dots";
     }
 
-    private static String describeLookup(KeyLookup lookup, Header header) {
-        if (lookup instanceof KeyLookup.Absent absent) {
+    private static String describeLookup(KeyLookupResult lookup, Header header) {
+        if (lookup instanceof KeyLookupResult.Absent absent) {
             return (header.keyId() == null ? NO_KEY_ID : "the token's signing key is unavailable")
                     + ": the key server answered with HTTP status " + absent.status();
         }
         return (header.keyId() == null ? NO_KEY_ID + ", and " : "the token's signing key is unavailable: ")
-                + ((KeyLookup.Failed) lookup).reason();
+                + ((KeyLookupResult.Failed) lookup).reason();
     }
 
     private static String describe(InvalidJwtException invalid, String token, Header header) {

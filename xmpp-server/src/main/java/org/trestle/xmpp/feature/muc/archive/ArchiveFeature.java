@@ -8,7 +8,7 @@ import org.trestle.xmpp.archive.ArchiveRequest;
 import org.trestle.xmpp.archive.ArchiveResults;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FeatureInfo;
+import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.feature.muc.MucFeature;
 import org.trestle.xmpp.feature.muc.model.ArchivedMessage;
 import org.trestle.xmpp.feature.muc.model.RoomException;
@@ -46,8 +46,8 @@ public final class ArchiveFeature implements Feature, RoomExtension {
     }
 
     @Override
-    public FeatureInfo info() {
-        return new FeatureInfo("XEP-0313", "Message Archive Management", "1.1.3");
+    public ImplementedSpecification info() {
+        return new ImplementedSpecification("XEP-0313", "Message Archive Management", "1.1.3");
     }
 
     @Override
@@ -56,8 +56,8 @@ public final class ArchiveFeature implements Feature, RoomExtension {
     }
 
     @Override
-    public List<FeatureInfo> implemented() {
-        return List.of(info(), new FeatureInfo("XEP-0059", "Result Set Management", "1.0"));
+    public List<ImplementedSpecification> implemented() {
+        return List.of(info(), new ImplementedSpecification("XEP-0059", "Result Set Management", "1.0"));
     }
 
     @Override

@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.UnreadableException;
+import org.trestle.cluster.api.UnreadableDataException;
 import org.trestle.store.ArchiveName;
 import org.trestle.store.ArchivePage;
 import org.trestle.store.ArchiveQuery;
@@ -130,7 +130,7 @@ final class StoredRoomArchive {
                     record.id(),
                     HistoryEntry.decode(record.payload()),
                     reader.moderates());
-        } catch (UnreadableException unreadable) {
+        } catch (UnreadableDataException unreadable) {
             return null;
         }
     }

@@ -57,12 +57,12 @@ public final class RoomCommitter {
     private final StanzaRouter router;
     private final RoomBatcher batcher;
     private final RoomWriter writer;
-    private final RoomBacklog backlog;
+    private final RoomBacklogLimiter backlog;
     private final Map<String, CompletableFuture<Void>> pendingBySender = new ConcurrentHashMap<>();
     private final AtomicInteger inFlight = new AtomicInteger();
 
     public RoomCommitter(
-            RoomLog log, StanzaRouter router, RoomBatcher batcher, RoomWriter writer, RoomBacklog backlog) {
+            RoomLog log, StanzaRouter router, RoomBatcher batcher, RoomWriter writer, RoomBacklogLimiter backlog) {
         this.writer = writer;
         this.backlog = backlog;
         this.log = log;

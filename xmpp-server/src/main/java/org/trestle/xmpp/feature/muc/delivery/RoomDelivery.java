@@ -11,7 +11,7 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.endpoint.Endpoint;
 import org.trestle.xmpp.endpoint.Endpoints;
-import org.trestle.xmpp.endpoint.RemoteDomains;
+import org.trestle.xmpp.endpoint.FederationGateway;
 import org.trestle.xmpp.feature.muc.delivery.DeliveryBatch.Recipient;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
 import org.trestle.xmpp.feature.muc.model.Occupant;
@@ -222,7 +222,7 @@ final class RoomDelivery {
      * server-to-server connection.
      */
     private boolean isReplicatedHere(Occupant occupant) {
-        return RemoteDomains.isRemoteSession(occupant.session())
+        return FederationGateway.isRemoteSession(occupant.session())
                 || endpoints.replicas().hasReplica(occupant.session());
     }
 
@@ -265,7 +265,7 @@ final class RoomDelivery {
     }
 
     private void addToReplica(Occupant occupant, @Nullable Stanza stanza, int from) {
-        if (stanza != null && RemoteDomains.isRemoteSession(occupant.session())) {
+        if (stanza != null && FederationGateway.isRemoteSession(occupant.session())) {
             endpoints.remoteDomains().sendFromLog(stanza, entry);
         } else if (stanza != null && hooks.applyFilters(stanza, null) == null) {
             endpoints.replicas().appendFromLog(occupant.session(), stanza, entry, from);

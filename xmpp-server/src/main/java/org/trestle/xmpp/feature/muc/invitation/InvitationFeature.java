@@ -4,7 +4,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FeatureInfo;
+import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.feature.muc.MucFeature;
 import org.trestle.xmpp.feature.muc.protocol.RoomExtension;
 import org.trestle.xmpp.jid.BareJid;
@@ -24,8 +24,8 @@ public final class InvitationFeature implements Feature, RoomExtension {
     }
 
     @Override
-    public FeatureInfo info() {
-        return new FeatureInfo("XEP-0249", "Direct MUC Invitations", "1.2");
+    public ImplementedSpecification info() {
+        return new ImplementedSpecification("XEP-0249", "Direct MUC Invitations", "1.2");
     }
 
     @Override

@@ -17,7 +17,7 @@ import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.TableCatalog;
 import org.trestle.cluster.api.TableKind;
 import org.trestle.cluster.api.Tables;
-import org.trestle.cluster.api.TablesImage;
+import org.trestle.cluster.api.TablesSnapshot;
 import org.trestle.xmpp.feature.muc.model.HistoryEntry;
 import org.trestle.xmpp.feature.muc.model.Room;
 import org.trestle.xmpp.feature.muc.store.RoomStore;
@@ -57,7 +57,7 @@ public final class RoomBackup {
     }
 
     /** Returns the rows of a room table that belong in a backup. */
-    public static Iterator<Row> rowsToSave(TablesImage tables, String table) {
+    public static Iterator<Row> rowsToSave(TablesSnapshot tables, String table) {
         Set<String> persistent = persistentRooms(tables);
         List<Row> rows = new ArrayList<>();
         tables.rows(table).forEachRemaining(row -> {
@@ -68,7 +68,7 @@ public final class RoomBackup {
         return rows.iterator();
     }
 
-    private static Set<String> persistentRooms(TablesImage tables) {
+    private static Set<String> persistentRooms(TablesSnapshot tables) {
         Set<String> persistent = new TreeSet<>();
         tables.rows(ROOMS).forEachRemaining(row -> {
             if (Room.decode(row).config().persistent()) {
@@ -101,7 +101,7 @@ public final class RoomBackup {
     }
 
     /** Compares the rooms in the backup with the current ones, and returns the writes that restore the backup. */
-    public Plan plan(TablesImage now) {
+    public Plan plan(TablesSnapshot now) {
         Set<String> addresses = persistentRooms(now);
         addresses.addAll(savedRooms.keySet());
         Set<String> occupied = new HashSet<>();

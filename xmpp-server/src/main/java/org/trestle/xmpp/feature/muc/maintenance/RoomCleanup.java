@@ -25,7 +25,7 @@ import org.trestle.xmpp.feature.muc.model.Room;
 import org.trestle.xmpp.feature.muc.model.RoomEvent;
 import org.trestle.xmpp.feature.muc.store.ReservedNicknames;
 import org.trestle.xmpp.feature.muc.store.RoomCostModel;
-import org.trestle.xmpp.feature.muc.store.RoomLedger;
+import org.trestle.xmpp.feature.muc.store.RoomMemoryAccounting;
 import org.trestle.xmpp.feature.muc.store.RoomRemoval;
 import org.trestle.xmpp.feature.muc.store.RoomStore;
 import org.trestle.xmpp.feature.muc.store.RoomUpdate;
@@ -48,7 +48,7 @@ public final class RoomCleanup implements AutoCloseable {
     private final Cluster cluster;
     private final Tables tables;
     private final RoomStore store;
-    private final RoomLedger ledger;
+    private final RoomMemoryAccounting ledger;
     private final RoomWriter writer;
     private final Accounts accounts;
     private final Timers timers;
@@ -69,7 +69,7 @@ public final class RoomCleanup implements AutoCloseable {
 
     private volatile boolean closed;
 
-    public RoomCleanup(FeatureServices services, RoomStore store, RoomLedger ledger, RoomWriter writer) {
+    public RoomCleanup(FeatureServices services, RoomStore store, RoomMemoryAccounting ledger, RoomWriter writer) {
         this.cluster = services.cluster();
         this.tables = cluster.tables();
         this.store = store;

@@ -24,16 +24,16 @@ import org.trestle.xmpp.feature.muc.protocol.RoomPresenceHandler;
 import org.trestle.xmpp.feature.muc.store.RoomCostModel.Charge;
 import org.trestle.xmpp.feature.muc.store.RoomCostModel.Kind;
 import org.trestle.xmpp.feature.muc.store.RoomCostModel.Payer;
-import org.trestle.xmpp.feature.muc.store.RoomLedger;
-import org.trestle.xmpp.feature.muc.store.RoomLedger.RowId;
-import org.trestle.xmpp.feature.muc.store.RoomPool;
+import org.trestle.xmpp.feature.muc.store.RoomMemoryAccounting;
+import org.trestle.xmpp.feature.muc.store.RoomMemoryAccounting.RowId;
+import org.trestle.xmpp.feature.muc.store.RoomMemoryPool;
 import org.trestle.xmpp.feature.muc.store.RoomQuota;
 import org.trestle.xmpp.feature.muc.store.RoomRemoval;
 import org.trestle.xmpp.feature.muc.store.RoomStore;
 import org.trestle.xmpp.feature.muc.store.RoomWriter;
 
 /**
- * Frees memory when a {@link RoomPool}, the room memory for one class of users, is nearly full. It first drops the
+ * Frees memory when a {@link RoomMemoryPool}, the room memory for one class of users, is nearly full. It first drops the
  * oldest messages of the rooms with the largest history. If that is not enough, it removes from their rooms the
  * anonymous users and guests who use the most memory. It never removes registered users, meeting participants with
  * ordinary memory usage, or persistent rooms. Thread-safe.
@@ -57,18 +57,18 @@ public final class RoomMemoryReclaimer {
     private final Cluster cluster;
     private final Timers timers;
     private final RoomStore store;
-    private final RoomLedger ledger;
+    private final RoomMemoryAccounting ledger;
     private final RoomQuota quota;
     private final RoomPresenceHandler presenceHandler;
     private final RoomWriter writer;
     private final TaskMonitor monitor;
-    private final Set<RoomPool> scheduled = ConcurrentHashMap.newKeySet();
-    private final Set<RoomPool> idle = ConcurrentHashMap.newKeySet();
+    private final Set<RoomMemoryPool> scheduled = ConcurrentHashMap.newKeySet();
+    private final Set<RoomMemoryPool> idle = ConcurrentHashMap.newKeySet();
 
     public RoomMemoryReclaimer(
             FeatureServices services,
             RoomStore store,
-            RoomLedger ledger,
+            RoomMemoryAccounting ledger,
             RoomQuota quota,
             RoomPresenceHandler presenceHandler,
             RoomWriter writer) {
@@ -82,13 +82,13 @@ public final class RoomMemoryReclaimer {
         this.monitor = new TaskMonitor("room-shedding", services.registry());
     }
 
-    public void reclaim(RoomPool pool) {
+    public void reclaim(RoomMemoryPool pool) {
         if (scheduled.add(pool)) {
             timers.after(idle.contains(pool) ? IDLE_DELAY : DELAY, () -> pass(pool));
         }
     }
 
-    private void pass(RoomPool pool) {
+    private void pass(RoomMemoryPool pool) {
         List<CompletableFuture<?>> commits = new ArrayList<>();
         try {
             // Free nothing until all nodes support resource limits. The memory limit for rooms is temporarily lower
@@ -116,7 +116,7 @@ public final class RoomMemoryReclaimer {
                 });
     }
 
-    private List<Change> changes(RoomPool pool) {
+    private List<Change> changes(RoomMemoryPool pool) {
         long used = ledger.used(pool);
         long onePercent = quota.limit(pool) / 100;
         if (used <= onePercent * HISTORY_TARGET_PERCENT) {
@@ -165,17 +165,17 @@ public final class RoomMemoryReclaimer {
         return rows;
     }
 
-    private List<Change> evictions(RoomPool pool, Map<RowId, Charge> charges, long excess) {
+    private List<Change> evictions(RoomMemoryPool pool, Map<RowId, Charge> charges, long excess) {
         Map<Payer, List<RowId>> rows = new HashMap<>();
         Map<Payer, Long> sizes = new HashMap<>();
         charges.forEach((id, charge) -> {
             sizes.merge(charge.payer(), charge.bytes(), Long::sum);
             if (charge.kind() == Kind.OCCUPANT
-                    || (pool == RoomPool.ANONYMOUS && charge.kind() == Kind.TEMPORARY_ROOM)) {
+                    || (pool == RoomMemoryPool.ANONYMOUS && charge.kind() == Kind.TEMPORARY_ROOM)) {
                 rows.computeIfAbsent(charge.payer(), payer -> new ArrayList<>()).add(id);
             }
         });
-        long floor = pool == RoomPool.MEETINGS ? MIN_EVICTED_PARTICIPANT_BYTES : RoomQuota.SMALL_ANONYMOUS_BYTES;
+        long floor = pool == RoomMemoryPool.MEETINGS ? MIN_EVICTED_PARTICIPANT_BYTES : RoomQuota.SMALL_ANONYMOUS_BYTES;
         List<Map.Entry<Payer, Long>> largest = sizes.entrySet().stream()
                 .filter(each -> each.getValue() > floor)
                 .sorted(Map.Entry.<Payer, Long>comparingByValue()

@@ -5,17 +5,17 @@ import java.util.List;
 import java.util.concurrent.ThreadLocalRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.Attachment;
 import org.trestle.cluster.api.Binding;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.ComponentConnectionEntry;
 import org.trestle.cluster.api.Directory;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.endpoint.Endpoints;
-import org.trestle.xmpp.endpoint.RemoteDomains;
+import org.trestle.xmpp.endpoint.FederationGateway;
 import org.trestle.xmpp.feature.FeatureServices;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
 import org.trestle.xmpp.feature.muc.model.EventOrigin;
@@ -149,7 +149,7 @@ public final class StaleOccupantCleaner implements Directory.Listener {
     }
 
     @Override
-    public void detached(Attachment attachment, Directory.Cause cause) {
+    public void detached(ComponentConnectionEntry attachment, Directory.Cause cause) {
         ended(attachment.connection(), attachment.node());
     }
 
@@ -267,7 +267,7 @@ public final class StaleOccupantCleaner implements Directory.Listener {
 
     private boolean isConnected(LiveRoom live, Occupant occupant) {
         Jid jid = occupant.jid();
-        if (RemoteDomains.isRemoteSession(occupant.session())) {
+        if (FederationGateway.isRemoteSession(occupant.session())) {
             return endpoints.remoteDomains().checkReachable(live.address().domain(), jid.domain());
         }
         if (jid instanceof FullJid full) {

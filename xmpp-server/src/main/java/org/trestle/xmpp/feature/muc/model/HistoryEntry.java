@@ -5,7 +5,7 @@ import java.io.DataOutputStream;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.ByteFormat;
+import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.xmpp.feature.muc.model.RoomEvent.GroupMessage;
 
 /**
@@ -74,7 +74,7 @@ public record HistoryEntry(
             if (tombstone != null) {
                 out.writeLong(tombstone.version());
                 out.writeUTF(tombstone.id());
-                ByteFormat.bytes(out, tombstone.remains().encode());
+                VersionedEncoding.bytes(out, tombstone.remains().encode());
             }
             origin.write(out);
             if (!archiveId.isEmpty()) {
@@ -93,7 +93,9 @@ public record HistoryEntry(
                     message,
                     in.readUTF(),
                     in.readBoolean(),
-                    in.readBoolean() ? new Tombstone(in.readLong(), in.readUTF(), decode(ByteFormat.bytes(in))) : null);
+                    in.readBoolean()
+                            ? new Tombstone(in.readLong(), in.readUTF(), decode(VersionedEncoding.bytes(in)))
+                            : null);
             if (in.available() > 0) {
                 EventOrigin.read(in);
             }
@@ -115,7 +117,7 @@ public record HistoryEntry(
         if (in.readBoolean()) {
             in.readLong();
             in.readUTF();
-            ByteFormat.bytes(in);
+            VersionedEncoding.bytes(in);
         }
     }
 }

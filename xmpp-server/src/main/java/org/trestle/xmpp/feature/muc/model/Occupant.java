@@ -1,7 +1,7 @@
 package org.trestle.xmpp.feature.muc.model;
 
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.xmpp.jid.Jid;
 
 /**
@@ -16,7 +16,7 @@ import org.trestle.xmpp.jid.Jid;
  */
 public record Occupant(
         String nick, boolean primary, Jid jid, String session, Role role, byte[] presence, long version) {
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
     /**
      * Separates the nickname from the session ID in the key of a secondary session. No nickname contains this
      * character.

@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.UUID;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.xmpp.feature.muc.occupantid.OccupantIds;
 import org.trestle.xmpp.jid.Jid;
 
@@ -40,7 +40,7 @@ public record Room(
      */
     public record Subject(String nick, byte[] content, long at) {}
 
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     /** Creates a room with the default for {@link #archived}. */
     public Room(

@@ -6,8 +6,8 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.xml.Element;
 
@@ -75,7 +75,7 @@ public sealed interface RoomEvent {
         public static final Reason NONE = new Reason("", "");
     }
 
-    ByteFormat FORMAT = new ByteFormat(1);
+    VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     static void writeAll(List<RoomEvent> events, DataOutputStream out) throws IOException {
         out.writeInt(events.size());

@@ -2,7 +2,7 @@ package org.trestle.xmpp.feature.muc.moderation;
 
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FeatureInfo;
+import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.feature.muc.MucFeature;
 
 /**
@@ -19,8 +19,8 @@ public final class ModerationFeature implements Feature {
     }
 
     @Override
-    public FeatureInfo info() {
-        return new FeatureInfo("XEP-0425", "Moderated Message Retraction", "0.3.0");
+    public ImplementedSpecification info() {
+        return new ImplementedSpecification("XEP-0425", "Moderated Message Retraction", "0.3.0");
     }
 
     @Override

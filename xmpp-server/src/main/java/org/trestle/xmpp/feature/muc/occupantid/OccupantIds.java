@@ -7,15 +7,15 @@ import java.util.Arrays;
 import java.util.Base64;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
-import org.trestle.xmpp.feature.FeatureInfo;
+import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.xml.Element;
 
 /** Computes anonymous occupant IDs (XEP-0421). */
 public final class OccupantIds {
     public static final String NAMESPACE = "urn:xmpp:occupant-id:0";
-    public static final FeatureInfo INFO =
-            new FeatureInfo("XEP-0421", "Occupant identifiers for semi-anonymous MUCs", "1.0.1");
+    public static final ImplementedSpecification INFO =
+            new ImplementedSpecification("XEP-0421", "Occupant identifiers for semi-anonymous MUCs", "1.0.1");
 
     /**
      * One {@code Mac} per thread. Creating one costs more than computing an occupant ID, and every room message needs

@@ -4,7 +4,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Supplier;
-import org.trestle.xmpp.endpoint.RemoteDomains;
+import org.trestle.xmpp.endpoint.FederationGateway;
 import org.trestle.xmpp.feature.muc.model.LiveRoom;
 import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.feature.muc.model.RoomException;
@@ -22,12 +22,12 @@ public final class RemoteOccupantLimiter implements RoomListener {
     private record Seat(BareJid room, String session) {}
 
     private final RoomStore store;
-    private final Supplier<RemoteDomains> federation;
+    private final Supplier<FederationGateway> federation;
     private final Map<Seat, String> domains = new HashMap<>();
     private final Map<String, Integer> counts = new HashMap<>();
     private final Object lock = new Object();
 
-    public RemoteOccupantLimiter(RoomStore store, Supplier<RemoteDomains> federation) {
+    public RemoteOccupantLimiter(RoomStore store, Supplier<FederationGateway> federation) {
         this.store = store;
         this.federation = federation;
     }
@@ -40,7 +40,7 @@ public final class RemoteOccupantLimiter implements RoomListener {
 
     /** Refuses a remote user who would create the room or exceed a limit. Any other sender passes. */
     void checkJoin(LiveRoom live, Jid user, String session) throws RoomException {
-        if (!RemoteDomains.isRemoteSession(session) || live.occupantOf(session) != null) {
+        if (!FederationGateway.isRemoteSession(session) || live.occupantOf(session) != null) {
             return;
         }
         RoomException.when(
@@ -68,7 +68,7 @@ public final class RemoteOccupantLimiter implements RoomListener {
 
     @Override
     public void onJoined(BareJid room, Occupant occupant, boolean isLocal) {
-        if (RemoteDomains.isRemoteSession(occupant.session())) {
+        if (FederationGateway.isRemoteSession(occupant.session())) {
             synchronized (lock) {
                 if (domains.put(
                                 new Seat(room, occupant.session()),
@@ -82,7 +82,7 @@ public final class RemoteOccupantLimiter implements RoomListener {
 
     @Override
     public void onLeft(BareJid room, Occupant occupant, boolean isLocal) {
-        if (RemoteDomains.isRemoteSession(occupant.session())) {
+        if (FederationGateway.isRemoteSession(occupant.session())) {
             synchronized (lock) {
                 remove(new Seat(room, occupant.session()));
             }

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
+import org.trestle.xmpp.archive.ArchiveDeduplicationTable;
 import org.trestle.xmpp.archive.ArchiveRules;
-import org.trestle.xmpp.archive.SenderSequences;
 import org.trestle.xmpp.endpoint.StanzaRouter;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
 import org.trestle.xmpp.feature.muc.model.EventOrigin;
@@ -131,7 +131,8 @@ final class RoomMessageHandler {
         if (store.archive().isEnabled(live) && ArchiveRules.isArchivable(message.content())) {
             entry = store.archive().add(change, live, entry);
             if (resumable && RoomArchive.isAtomic(entry)) {
-                SenderSequences.requireNew(change, sender.jid(), session, SenderSequences.ROOMS, number);
+                ArchiveDeduplicationTable.requireNew(
+                        change, sender.jid(), session, ArchiveDeduplicationTable.ROOMS, number);
             }
         }
         if (belongsInHistory(message.content())) {

@@ -3,7 +3,7 @@ package org.trestle.xmpp.feature.muc.selfping;
 import java.util.List;
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FeatureInfo;
+import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.feature.muc.MucFeature;
 import org.trestle.xmpp.feature.muc.protocol.RoomExtension;
 import org.trestle.xmpp.xml.Element;
@@ -22,8 +22,8 @@ public final class SelfPingFeature implements Feature, RoomExtension {
     }
 
     @Override
-    public FeatureInfo info() {
-        return new FeatureInfo("XEP-0410", "MUC Self-Ping (Schrödinger's Chat)", "1.1.0");
+    public ImplementedSpecification info() {
+        return new ImplementedSpecification("XEP-0410", "MUC Self-Ping (Schrödinger's Chat)", "1.1.0");
     }
 
     @Override

@@ -8,7 +8,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.budget.TaskMonitor;
 import org.trestle.cluster.time.Timers;
@@ -174,7 +174,7 @@ public final class RoomArchive {
                 .whenComplete((entry, failed) -> {
                     if (failed == null) {
                         found.complete(entry.orElse(null));
-                    } else if (Failures.cause(failed) instanceof StoreException refused
+                    } else if (FailureCauses.cause(failed) instanceof StoreException refused
                             && refused.reason() == StoreException.Reason.NOT_FOUND) {
                         found.complete(null);
                     } else {

@@ -47,7 +47,7 @@ public final class RoomCostModel {
      *
      * @param name a bare JID, the domain of a call bridge, or the address of a room that has its own quota
      */
-    public record Payer(String name, RoomPool pool) {}
+    public record Payer(String name, RoomMemoryPool pool) {}
 
     public enum Kind {
         OCCUPANT,
@@ -109,13 +109,13 @@ public final class RoomCostModel {
         RoomRules rules = rules(room);
         Priority priority = priorities.of(user);
         if (priority == Priority.RESERVED) {
-            return new Payer(user.domain(), RoomPool.RESERVED);
+            return new Payer(user.domain(), RoomMemoryPool.RESERVED);
         }
         String name = user.bare().toString();
         if (priority == Priority.ANONYMOUS) {
-            return new Payer(name, rules.areMeetings() ? RoomPool.MEETINGS : RoomPool.ANONYMOUS);
+            return new Payer(name, rules.areMeetings() ? RoomMemoryPool.MEETINGS : RoomMemoryPool.ANONYMOUS);
         }
-        return new Payer(name, rules.isServiceAccount(user) ? RoomPool.RESERVED : RoomPool.ACCOUNTS);
+        return new Payer(name, rules.isServiceAccount(user) ? RoomMemoryPool.RESERVED : RoomMemoryPool.ACCOUNTS);
     }
 
     /**
@@ -124,19 +124,19 @@ public final class RoomCostModel {
      */
     Payer ofRoom(String address, @Nullable Room room) {
         if (isMeeting(address)) {
-            return new Payer(address, RoomPool.MEETINGS);
+            return new Payer(address, RoomMemoryPool.MEETINGS);
         }
         String creator = creator(tables, address, room);
         Jid jid = creator == null ? null : Jid.parse(creator);
-        Payer payer = jid == null ? new Payer(address, RoomPool.ANONYMOUS) : ofUser(address, jid);
+        Payer payer = jid == null ? new Payer(address, RoomMemoryPool.ANONYMOUS) : ofUser(address, jid);
         boolean persistent = room != null && room.config().persistent();
         // A persistent room whose creator is unknown or anonymous gets its own quota in the memory pool for accounts,
         // because the room is kept for the sake of the accounts that are affiliated with it.
-        return persistent && payer.pool().isAnonymous() ? new Payer(address, RoomPool.ACCOUNTS) : payer;
+        return persistent && payer.pool().isAnonymous() ? new Payer(address, RoomMemoryPool.ACCOUNTS) : payer;
     }
 
     Charge occupant(String key, byte[] value, Payer payer) {
-        boolean participant = payer.pool() != RoomPool.RESERVED && isMeeting(RoomStore.roomOf(key));
+        boolean participant = payer.pool() != RoomMemoryPool.RESERVED && isMeeting(RoomStore.roomOf(key));
         long prepaid = participant ? PREPAID_PARTICIPANT_BYTES : PREPAID_OCCUPANT_BYTES;
         long bytes = OCCUPANT_OVERHEAD_BYTES + 2L * key.length() + 2 * Math.max(prepaid, value.length);
         return new Charge(payer, Kind.OCCUPANT, bytes);

@@ -73,7 +73,7 @@ public final class RoomLimits {
                 live,
                 user,
                 "this session is already in " + max + " rooms; leave one first");
-        RoomLedger.Usage usage = quota.usage(live, user);
+        RoomMemoryAccounting.Usage usage = quota.usage(live, user);
         quota.refuseIf(
                 creates && usage.rooms() - usage.persistentRooms() >= max,
                 live,

@@ -24,25 +24,25 @@ import org.trestle.xmpp.feature.muc.model.RoomException;
 import org.trestle.xmpp.feature.muc.store.RoomCostModel.Charge;
 import org.trestle.xmpp.feature.muc.store.RoomCostModel.Kind;
 import org.trestle.xmpp.feature.muc.store.RoomCostModel.Payer;
-import org.trestle.xmpp.feature.muc.store.RoomLedger.Usage;
+import org.trestle.xmpp.feature.muc.store.RoomMemoryAccounting.Usage;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /**
  * Decides whether there is memory for a change of a room. The change must fit into the quota of each affected user and
- * room, and into the shared {@link RoomPool} of their class of users. The check looks only at the rows that the change
+ * room, and into the shared {@link RoomMemoryPool} of their class of users. The check looks only at the rows that the change
  * writes, so it covers every kind of request. A change that needs no more memory is always admitted; that includes
  * leaving a room and sending a message. Thread-safe.
  */
 public final class RoomQuota {
     /**
-     * When a {@link RoomPool} is fuller than this percentage, messages are no longer added to room histories, and users
+     * When a {@link RoomMemoryPool} is fuller than this percentage, messages are no longer added to room histories, and users
      * who already use much memory are refused more.
      */
     public static final int OPTIONAL_PERCENT = 70;
 
     /**
-     * New occupants and rooms are refused when their {@link RoomPool} is fuller than this percentage. The remaining
+     * New occupants and rooms are refused when their {@link RoomMemoryPool} is fuller than this percentage. The remaining
      * memory is kept for the presence updates of existing occupants.
      */
     private static final int NEWCOMER_PERCENT = 90;
@@ -72,8 +72,8 @@ public final class RoomQuota {
     private final Cluster cluster;
     private final RoomStore store;
     private final RoomCostModel costModel;
-    private final RoomLedger ledger;
-    private final Map<RoomPool, Counter> refusals = new EnumMap<>(RoomPool.class);
+    private final RoomMemoryAccounting ledger;
+    private final Map<RoomMemoryPool, Counter> refusals = new EnumMap<>(RoomMemoryPool.class);
 
     /** The joins that this node has submitted but not yet applied, by room. Guarded by the ledger's lock. */
     private final Map<String, Integer> pendingJoins = new HashMap<>();
@@ -84,15 +84,19 @@ public final class RoomQuota {
      */
     private volatile boolean ownShare;
 
-    private volatile Consumer<RoomPool> pressure = pool -> {};
+    private volatile Consumer<RoomMemoryPool> pressure = pool -> {};
 
     public RoomQuota(
-            Cluster cluster, RoomStore store, RoomCostModel costModel, RoomLedger ledger, MeterRegistry registry) {
+            Cluster cluster,
+            RoomStore store,
+            RoomCostModel costModel,
+            RoomMemoryAccounting ledger,
+            MeterRegistry registry) {
         this.cluster = cluster;
         this.store = store;
         this.costModel = costModel;
         this.ledger = ledger;
-        for (RoomPool pool : RoomPool.values()) {
+        for (RoomMemoryPool pool : RoomMemoryPool.values()) {
             refusals.put(pool, Budget.observe(pool.resource, () -> ledger.used(pool), () -> limit(pool), registry));
         }
     }
@@ -119,7 +123,7 @@ public final class RoomQuota {
      * Sets the listener that is called whenever a request finds a room memory pool fuller than
      * {@link #OPTIONAL_PERCENT}. The listener must not block.
      */
-    public void onPressure(Consumer<RoomPool> listener) {
+    public void onPressure(Consumer<RoomMemoryPool> listener) {
         pressure = listener;
     }
 
@@ -127,10 +131,10 @@ public final class RoomQuota {
      * Returns the current size limit of a memory pool in bytes. A pool may grow into the memory that the other pools
      * neither use nor have guaranteed, up to its own maximum.
      */
-    public long limit(RoomPool pool) {
+    public long limit(RoomMemoryPool pool) {
         long percent = capacity() / 100;
         long left = 100 * percent;
-        for (RoomPool other : RoomPool.values()) {
+        for (RoomMemoryPool other : RoomMemoryPool.values()) {
             left -= other == pool ? 0 : Math.max(ledger.used(other), other.minPercent * percent);
         }
         return Math.max(pool.minPercent * percent, Math.min(pool.maxPercent * percent, left));
@@ -144,7 +148,7 @@ public final class RoomQuota {
         };
     }
 
-    public void recordRefusal(RoomPool pool) {
+    public void recordRefusal(RoomMemoryPool pool) {
         Objects.requireNonNull(refusals.get(pool)).increment();
     }
 
@@ -158,7 +162,7 @@ public final class RoomQuota {
         }
     }
 
-    private RoomException refusal(RoomPool pool, String reason) {
+    private RoomException refusal(RoomMemoryPool pool, String reason) {
         recordRefusal(pool);
         return new RoomException(Condition.RESOURCE_CONSTRAINT, reason);
     }
@@ -172,7 +176,7 @@ public final class RoomQuota {
      * Jitsi Meet's service accounts in Jitsi rooms.
      */
     boolean isReserved(LiveRoom live, Jid user) {
-        return costModel.ofUser(live.address().toString(), user).pool() == RoomPool.RESERVED;
+        return costModel.ofUser(live.address().toString(), user).pool() == RoomMemoryPool.RESERVED;
     }
 
     Usage usage(LiveRoom live, Jid user) {
@@ -218,7 +222,7 @@ public final class RoomQuota {
         return occupantCharge == null ? costModel.ofUser(room, occupant.jid()) : occupantCharge.payer();
     }
 
-    private boolean fits(RoomPool pool, long growth, int percent) {
+    private boolean fits(RoomMemoryPool pool, long growth, int percent) {
         long used = ledger.used(pool) + growth;
         long onePercent = limit(pool) / 100;
         if (used > onePercent * OPTIONAL_PERCENT) {
@@ -346,7 +350,7 @@ public final class RoomQuota {
     }
 
     private void check(Payer payer, Growth growth, Priority priority, boolean joins) throws RoomException {
-        RoomPool pool = payer.pool();
+        RoomMemoryPool pool = payer.pool();
         long bytes = ledger.usage(payer).bytes() + growth.bytes;
         boolean ofRoom = payer.name().equals(growth.room);
         // Exempt joins from the meeting's own quota. A join adds an affiliation to the meeting's row, and must succeed
@@ -361,7 +365,7 @@ public final class RoomQuota {
         }
         boolean small = forNewcomer || bytes <= (pool.isAnonymous() ? SMALL_ANONYMOUS_BYTES : SMALL_ACCOUNT_BYTES);
         boolean inProgress = growth.smallUpdate || (small && ofRoom && !joins);
-        int percent = inProgress || pool == RoomPool.RESERVED ? 100 : small ? NEWCOMER_PERCENT : OPTIONAL_PERCENT;
+        int percent = inProgress || pool == RoomMemoryPool.RESERVED ? 100 : small ? NEWCOMER_PERCENT : OPTIONAL_PERCENT;
         if (!fits(pool, growth.bytes, percent)
                 && (priority != Priority.RESERVED || used() + growth.bytes > capacity() / 100 * RESERVED_PERCENT)) {
             throw refusal(pool, "the server has no memory left for rooms; try again later");
@@ -370,7 +374,7 @@ public final class RoomQuota {
 
     private long used() {
         long used = 0;
-        for (RoomPool pool : RoomPool.values()) {
+        for (RoomMemoryPool pool : RoomMemoryPool.values()) {
             used += ledger.used(pool);
         }
         return used;

@@ -7,10 +7,10 @@ import java.util.Base64;
 import java.util.HexFormat;
 import java.util.List;
 import java.util.regex.Pattern;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.xmpp.feature.muc.Rooms;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
 import org.trestle.xmpp.feature.muc.model.RoomException;
@@ -31,7 +31,7 @@ record RoomVCardHandler(Tables tables) implements RoomExtension {
     static final String TABLE = Rooms.TABLE_PREFIX + "vcard";
 
     private static final String NAMESPACE = "vcard-temp";
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
     private static final Pattern SPACE = Pattern.compile("\\s+");
     private static final int MAX_BYTES = 128 << 10;
     private static final int MAX_PICTURES = 4;
@@ -77,7 +77,7 @@ record RoomVCardHandler(Tables tables) implements RoomExtension {
         }
         return FORMAT.read(row.value(), in -> {
             in.readUTF();
-            return Payload.of(ByteFormat.bytes(in));
+            return Payload.of(VersionedEncoding.bytes(in));
         });
     }
 
@@ -114,7 +114,7 @@ record RoomVCardHandler(Tables tables) implements RoomExtension {
                 "the vCard of a room may have at most " + MAX_PICTURES + " pictures");
         return FORMAT.write(out -> {
             out.writeUTF(String.join(" ", hashes));
-            ByteFormat.bytes(out, xml);
+            VersionedEncoding.bytes(out, xml);
         });
     }
 

@@ -2,7 +2,7 @@ package org.trestle.xmpp.feature.muc.vcard;
 
 import org.trestle.xmpp.feature.Feature;
 import org.trestle.xmpp.feature.FeatureContext;
-import org.trestle.xmpp.feature.FeatureInfo;
+import org.trestle.xmpp.feature.ImplementedSpecification;
 import org.trestle.xmpp.feature.muc.MucFeature;
 import org.trestle.xmpp.feature.muc.model.RoomException;
 import org.trestle.xmpp.xml.Element;
@@ -23,8 +23,8 @@ public final class VCardFeature implements Feature {
     }
 
     @Override
-    public FeatureInfo info() {
-        return new FeatureInfo("XEP-0486", "MUC Avatars", "0.1.0");
+    public ImplementedSpecification info() {
+        return new ImplementedSpecification("XEP-0486", "MUC Avatars", "0.1.0");
     }
 
     @Override

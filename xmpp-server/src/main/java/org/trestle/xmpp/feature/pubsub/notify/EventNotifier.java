@@ -21,7 +21,7 @@ import org.trestle.xmpp.feature.pubsub.model.PubSubOption;
 import org.trestle.xmpp.feature.pubsub.store.RemoteInterestStore;
 import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.jid.Jid;
-import org.trestle.xmpp.session.Availability;
+import org.trestle.xmpp.session.SessionAvailabilityCodec;
 import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Payload;
 import org.trestle.xmpp.xml.Element;
@@ -90,7 +90,7 @@ public final class EventNotifier {
         Map<Jid, NotificationInterests> resources = new LinkedHashMap<>();
         if (contact instanceof BareJid local && context.services().domains().test(local.domain())) {
             for (Binding binding : directory.bindings(local.toString())) {
-                byte[] interests = Availability.interests(binding.attributes());
+                byte[] interests = SessionAvailabilityCodec.interests(binding.attributes());
                 if (interests.length > 0) {
                     resources.put(local.withResource(binding.resource()), NotificationInterests.decode(interests));
                 }

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
-import org.trestle.cluster.api.Failures;
-import org.trestle.cluster.api.UnreadableException;
+import org.trestle.cluster.api.FailureCauses;
+import org.trestle.cluster.api.UnreadableDataException;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.pubsub.bookmarks.LegacyBookmarks;
 import org.trestle.xmpp.feature.pubsub.model.NotificationInterests;
@@ -66,7 +66,7 @@ final class LastItemSender {
         send(publishers.remove(), session.address(), interests, session.loop())
                 .whenComplete((sent, failure) -> session.runLater(() -> {
                     // Skip an account whose data is unreadable, so that the other accounts' items are still sent.
-                    if (failure == null || Failures.cause(failure) instanceof UnreadableException) {
+                    if (failure == null || FailureCauses.cause(failure) instanceof UnreadableDataException) {
                         sendNext(session, interests, publishers, done);
                     } else {
                         done.completeExceptionally(failure);

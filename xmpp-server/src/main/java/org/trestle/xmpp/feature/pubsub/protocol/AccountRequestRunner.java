@@ -14,7 +14,7 @@ import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.api.ClusterUnavailableException;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.store.StoreException;
 import org.trestle.xmpp.feature.AccountTaskQueue;
 import org.trestle.xmpp.feature.IqRequest;
@@ -95,7 +95,7 @@ public final class AccountRequestRunner {
                     if (failure == null) {
                         request.answer(result.stream().toArray(Element[]::new));
                     } else if (session == null || !session.willResend()) {
-                        request.refuse(error(Failures.cause(failure)));
+                        request.refuse(error(FailureCauses.cause(failure)));
                     }
                 });
         if (session != null && session.loop().inEventLoop()) {

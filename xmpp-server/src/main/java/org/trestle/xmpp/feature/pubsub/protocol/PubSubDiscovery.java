@@ -9,7 +9,7 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
-import org.trestle.xmpp.feature.AccountNodeProvider;
+import org.trestle.xmpp.feature.AccountDiscoNodeProvider;
 import org.trestle.xmpp.feature.DiscoInfo;
 import org.trestle.xmpp.feature.FeatureContext;
 import org.trestle.xmpp.feature.IqRequest;
@@ -31,7 +31,7 @@ import org.trestle.xmpp.stanza.StanzaErrorException;
 import org.trestle.xmpp.xml.Element;
 
 /** Describes PEP and the publish-subscribe service, and their nodes and items, in service discovery (XEP-0060 5). */
-public final class PubSubDiscovery implements AccountNodeProvider {
+public final class PubSubDiscovery implements AccountDiscoNodeProvider {
     static final String ITEMS = "http://jabber.org/protocol/disco#items";
 
     /** The features of XEP-0060 10 that PEP and the service have in common. */

@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
-import org.trestle.cluster.api.ByteFormat;
+import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.xmpp.feature.pubsub.model.PubSubAffiliation;
 import org.trestle.xmpp.feature.pubsub.model.PubSubConfig;
 import org.trestle.xmpp.feature.pubsub.model.PubSubLimits;
@@ -26,7 +26,7 @@ import org.trestle.xmpp.xml.XmlWriter;
 
 /** Encodes the values of an account's records. */
 public final class PubSubCodec {
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     private PubSubCodec() {}
 
@@ -83,14 +83,14 @@ public final class PubSubCodec {
     static byte[] encodeItem(Jid publisher, byte[] payload) {
         return FORMAT.write(out -> {
             out.writeUTF(publisher.toString());
-            ByteFormat.bytes(out, payload);
+            VersionedEncoding.bytes(out, payload);
         });
     }
 
     static PublishedItem decodeItem(String id, long publishedMillis, byte[] value) {
         return FORMAT.read(value, in -> {
             Jid publisher = Jid.of(in.readUTF());
-            byte[] payload = ByteFormat.bytes(in);
+            byte[] payload = VersionedEncoding.bytes(in);
             return new PublishedItem(id, publisher, publishedMillis, payload.length == 0 ? null : parse(payload));
         });
     }
@@ -103,11 +103,11 @@ public final class PubSubCodec {
                     Condition.NOT_ACCEPTABLE,
                     "a stored element can have at most " + PubSubLimits.MAX_ITEM_BYTES / 1024 + " KiB");
         }
-        return FORMAT.write(out -> ByteFormat.bytes(out, xml));
+        return FORMAT.write(out -> VersionedEncoding.bytes(out, xml));
     }
 
     public static Element decodeElement(byte[] value) {
-        return FORMAT.read(value, in -> parse(ByteFormat.bytes(in)));
+        return FORMAT.read(value, in -> parse(VersionedEncoding.bytes(in)));
     }
 
     static byte[] xml(@Nullable Element element) {

@@ -9,7 +9,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
-import org.trestle.auth.accounts.DeletedNames;
+import org.trestle.auth.accounts.DeletedAccountTombstones;
 import org.trestle.xmpp.feature.pubsub.model.PubSubAffiliation;
 import org.trestle.xmpp.feature.pubsub.model.PubSubNode;
 import org.trestle.xmpp.jid.Jid;
@@ -20,7 +20,7 @@ import org.trestle.xmpp.stanza.StanzaErrorException;
  * accounts, so that a new account with the same name does not inherit them. It also frees the names of the nodes that
  * the deleted accounts created at a pubsub service.
  */
-public final class PubSubGrantCleaner implements DeletedNames.Cleaner {
+public final class PubSubGrantCleaner implements DeletedAccountTombstones.Cleaner {
     private final PubSubStore store;
     private final Executor executor;
 

@@ -8,7 +8,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
-import org.trestle.cluster.api.Failures;
+import org.trestle.cluster.api.FailureCauses;
 import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.time.Timers;
 import org.trestle.store.KeyQuery;
@@ -143,7 +143,7 @@ public final class PubSubStore {
                             executor)
                     .whenComplete((value, failure) -> {
                         if (failure != null) {
-                            result.completeExceptionally(Failures.cause(failure));
+                            result.completeExceptionally(FailureCauses.cause(failure));
                         }
                     });
         }

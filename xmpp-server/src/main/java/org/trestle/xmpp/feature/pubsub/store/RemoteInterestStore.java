@@ -11,11 +11,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.accounts.Accounts;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.Resource;
 import org.trestle.cluster.time.Timers;
@@ -42,7 +42,7 @@ public final class RemoteInterestStore {
     private static final long LIFETIME_MILLIS = Duration.ofDays(14).toMillis();
 
     private static final long REFRESH_MILLIS = Duration.ofDays(1).toMillis();
-    private static final ByteFormat FORMAT = new ByteFormat(1);
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     /**
      * The PEP nodes for which a remote resource wants notifications, the entity capabilities from which that was
@@ -68,7 +68,10 @@ public final class RemoteInterestStore {
         return FORMAT.read(row.value(), in -> {
             long written = in.readLong();
             return new Entry(
-                    Jid.of(in.readUTF()), in.readUTF(), NotificationInterests.decode(ByteFormat.bytes(in)), written);
+                    Jid.of(in.readUTF()),
+                    in.readUTF(),
+                    NotificationInterests.decode(VersionedEncoding.bytes(in)),
+                    written);
         });
     }
 
@@ -115,7 +118,7 @@ public final class RemoteInterestStore {
                 out.writeLong(timers.now().toEpochMilli());
                 out.writeUTF(resource.toString());
                 out.writeUTF(capabilities);
-                ByteFormat.bytes(out, interests.encode());
+                VersionedEncoding.bytes(out, interests.encode());
             }));
         }
         Change built = change.build();

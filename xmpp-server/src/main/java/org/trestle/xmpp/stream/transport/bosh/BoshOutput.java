@@ -5,14 +5,14 @@ import io.netty.buffer.ByteBufUtil;
 import io.netty.buffer.Unpooled;
 import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.stanza.Stanza;
-import org.trestle.xmpp.stream.BufferListener;
+import org.trestle.xmpp.stream.BufferUsageListener;
 
 /** Buffers the output of a BOSH session until a response can carry it, and reports its memory. Confined to the session's loop. */
 final class BoshOutput {
     private static final int INITIAL_BYTES = 1024;
 
     private @Nullable ByteBuf pending;
-    private @Nullable BufferListener listener;
+    private @Nullable BufferUsageListener listener;
     private boolean closed;
 
     void write(String xml) {
@@ -62,7 +62,7 @@ final class BoshOutput {
     /**
      * Reports the buffer's memory to {@code next} from now on. The previous listener is told that its share is zero.
      */
-    void watch(BufferListener next) {
+    void watch(BufferUsageListener next) {
         if (listener != null) {
             listener.heapOutput(0);
         }

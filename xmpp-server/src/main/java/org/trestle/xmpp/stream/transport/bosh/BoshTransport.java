@@ -10,17 +10,17 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.net.Admission;
-import org.trestle.net.buffer.BufferGuard;
+import org.trestle.net.buffer.ConnectionBufferLimiter;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.xmpp.stanza.Stanza;
-import org.trestle.xmpp.stream.BufferListener;
-import org.trestle.xmpp.stream.Protocol;
+import org.trestle.xmpp.stream.BufferUsageListener;
+import org.trestle.xmpp.stream.ListenerStreamRegistry;
 import org.trestle.xmpp.stream.ServerHeader;
 import org.trestle.xmpp.stream.StreamCore;
 import org.trestle.xmpp.stream.StreamCounters.Event;
-import org.trestle.xmpp.stream.StreamEndpoint;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamLimits;
+import org.trestle.xmpp.stream.StreamProtocolHandler;
 import org.trestle.xmpp.stream.StreamTransport;
 import org.trestle.xmpp.stream.StreamXml;
 import org.trestle.xmpp.stream.TransportSecurity;
@@ -40,7 +40,7 @@ public final class BoshTransport implements StreamTransport {
     private final Resources resources;
     private final WebClient client;
     private final StreamLimits limits;
-    private final StreamEndpoint endpoint;
+    private final ListenerStreamRegistry endpoint;
     private final StreamCore stream;
     private final InputController input;
     private final BoshParameters parameters;
@@ -89,8 +89,8 @@ public final class BoshTransport implements StreamTransport {
             WebClient client,
             BoshBody first,
             StreamLimits limits,
-            StreamEndpoint endpoint,
-            Function<StreamCore, Protocol> protocol) {
+            ListenerStreamRegistry endpoint,
+            Function<StreamCore, StreamProtocolHandler> protocol) {
         this.resources = resources;
         this.loop = resources.loop();
         this.client = client;
@@ -303,7 +303,7 @@ public final class BoshTransport implements StreamTransport {
 
     private void chargeBuffers() {
         long beforeLogin = stream.listener() != null ? 0 : output.capacityBytes();
-        if (beforeLogin > BufferGuard.MAX_UNREAD_BYTES && !ending) {
+        if (beforeLogin > ConnectionBufferLimiter.MAX_UNREAD_BYTES && !ending) {
             abort();
         } else if (!closed) {
             buffers.update(beforeLogin);
@@ -354,7 +354,7 @@ public final class BoshTransport implements StreamTransport {
     }
 
     @Override
-    public void watchBuffers(BufferListener watch) {
+    public void watchBuffers(BufferUsageListener watch) {
         output.watch(watch);
     }
 

@@ -13,7 +13,7 @@ import javax.net.ssl.SNIServerName;
 import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
-import org.trestle.auth.sasl.SaslChannel;
+import org.trestle.auth.sasl.SaslConnectionProperties;
 import org.trestle.auth.scram.ChannelBindings;
 import org.trestle.net.ExporterSecrets;
 import org.trestle.xmpp.stream.ClientHeader;
@@ -80,11 +80,11 @@ final class ChannelSecurity implements TransportSecurity {
      * not be called during a TLS handshake.
      */
     @Override
-    public SaslChannel sasl(boolean plainAllowed) {
+    public SaslConnectionProperties sasl(boolean plainAllowed) {
         InetAddress peer = connection.peer().client().getAddress();
         SslHandler tls = tls();
         if (tls == null) {
-            return new SaslChannel(
+            return new SaslConnectionProperties(
                     false,
                     plainAllowed,
                     ChannelBindings.NONE,
@@ -94,7 +94,7 @@ final class ChannelSecurity implements TransportSecurity {
                     connection.peer().edge());
         }
         SSLSession session = tls.engine().getSession();
-        return new SaslChannel(
+        return new SaslConnectionProperties(
                 true,
                 plainAllowed,
                 new TlsBindings(session, exporterSecret),

@@ -16,23 +16,23 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
-import org.trestle.net.AcceptGuard;
+import org.trestle.net.AcceptFailureBackoff;
 import org.trestle.net.Admission;
+import org.trestle.net.NettyTransportSelector;
 import org.trestle.net.SwitchableListener;
-import org.trestle.net.Transports;
 import org.trestle.net.admission.HandshakeGate;
-import org.trestle.net.buffer.BufferGuard;
+import org.trestle.net.buffer.ConnectionBufferLimiter;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.net.peer.ProxyProtocol;
 import org.trestle.net.peer.ProxyProtocolHandler;
+import org.trestle.xmpp.stream.ListenerStreamRegistry;
 import org.trestle.xmpp.stream.StreamCore;
 import org.trestle.xmpp.stream.StreamCounters;
-import org.trestle.xmpp.stream.StreamEndpoint;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamLimits;
 
 /**
- * Serves client or component streams. {@code ClientListener} and {@code ComponentListener} create one for a port. A
+ * Serves client or component streams. {@code ClientPortListener} and {@code ComponentPortListener} create one for a port. A
  * server without a port serves the connections that another port passes to {@link #adopt}.
  */
 public final class StreamServer {
@@ -85,9 +85,9 @@ public final class StreamServer {
         Initializer initializer = new Initializer(limits, tls, connections);
         ServerBootstrap bootstrap = new ServerBootstrap()
                 .group(group)
-                .channel(Transports.serverChannel(group))
-                .option(ChannelOption.SO_BACKLOG, AcceptGuard.BACKLOG)
-                .option(ChannelOption.RECVBUF_ALLOCATOR, AcceptGuard.batches())
+                .channel(NettyTransportSelector.serverChannel(group))
+                .option(ChannelOption.SO_BACKLOG, AcceptFailureBackoff.BACKLOG)
+                .option(ChannelOption.RECVBUF_ALLOCATOR, AcceptFailureBackoff.batches())
                 .option(ChannelOption.SO_REUSEADDR, true)
                 .childOption(ChannelOption.TCP_NODELAY, true)
                 .childOption(ChannelOption.SO_KEEPALIVE, true)
@@ -95,7 +95,7 @@ public final class StreamServer {
                 .handler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel listening) {
-                        listening.pipeline().addLast(new AcceptGuard(initializer.endpoint.arrivals()));
+                        listening.pipeline().addLast(new AcceptFailureBackoff(initializer.endpoint.arrivals()));
                         HandshakeGate gate = connections.gate();
                         if (gate != null) {
                             listening.pipeline().addLast(new OverloadRefusalHandler(gate, connections.proxies()));
@@ -118,13 +118,13 @@ public final class StreamServer {
 
     /** Admits connections and builds their pipelines. */
     public static final class Initializer extends ChannelInitializer<Channel> {
-        public final StreamEndpoint endpoint;
+        public final ListenerStreamRegistry endpoint;
         private final StreamLimits limits;
         private final Supplier<SslContext> tls;
         private final Connections connections;
 
         public Initializer(StreamLimits limits, Supplier<SslContext> tls, Connections connections) {
-            this.endpoint = new StreamEndpoint(
+            this.endpoint = new ListenerStreamRegistry(
                     limits, Objects.requireNonNullElseGet(connections.gate(), HandshakeGate::unlimited));
             this.limits = limits;
             this.tls = tls;
@@ -187,7 +187,7 @@ public final class StreamServer {
                     ? context.newHandler(channel.alloc())
                     : context.newHandler(channel.alloc(), domain, XMPP_PORT);
             handler.setHandshakeTimeout(limits.tlsHandshake().toMillis(), TimeUnit.MILLISECONDS);
-            return BufferGuard.install(channel, limits.buffers()).watch(handler);
+            return ConnectionBufferLimiter.install(channel, limits.buffers()).watch(handler);
         }
     }
 
@@ -203,7 +203,7 @@ public final class StreamServer {
     }
 
     /** Returns the admission state and the counters of this server. */
-    public StreamEndpoint endpoint() {
+    public ListenerStreamRegistry endpoint() {
         return initializer.endpoint;
     }
 

@@ -16,18 +16,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.net.Admission;
-import org.trestle.net.buffer.BufferGuard;
+import org.trestle.net.buffer.ConnectionBufferLimiter;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.xmpp.stanza.Stanza;
-import org.trestle.xmpp.stream.BufferListener;
+import org.trestle.xmpp.stream.BufferUsageListener;
 import org.trestle.xmpp.stream.LoginListener;
-import org.trestle.xmpp.stream.Protocol;
 import org.trestle.xmpp.stream.ServerHeader;
 import org.trestle.xmpp.stream.StreamCore;
 import org.trestle.xmpp.stream.StreamCounters;
 import org.trestle.xmpp.stream.StreamCounters.Event;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamLimits;
+import org.trestle.xmpp.stream.StreamProtocolHandler;
 import org.trestle.xmpp.stream.StreamTransport;
 import org.trestle.xmpp.stream.StreamXml;
 import org.trestle.xmpp.stream.TransportSecurity;
@@ -56,7 +56,7 @@ public final class TcpTransport extends ChannelInboundHandlerAdapter implements 
     private final OutputBatcher output = new OutputBatcher(this::context, false);
 
     private @Nullable ChannelHandlerContext context;
-    private @Nullable BufferGuard guard;
+    private @Nullable ConnectionBufferLimiter guard;
     private XmlLimits xmlLimits;
 
     public TcpTransport(
@@ -66,7 +66,7 @@ public final class TcpTransport extends ChannelInboundHandlerAdapter implements 
             Admission.Ticket ticket,
             TlsHandlerFactory tls,
             LoginListener logins,
-            Function<StreamCore, Protocol> protocol) {
+            Function<StreamCore, StreamProtocolHandler> protocol) {
         this.peer = peer;
         this.limits = limits;
         this.counters = counters;
@@ -106,7 +106,7 @@ public final class TcpTransport extends ChannelInboundHandlerAdapter implements 
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
         this.context = context;
-        guard = BufferGuard.install(context.channel(), limits.buffers());
+        guard = ConnectionBufferLimiter.install(context.channel(), limits.buffers());
         guard.measure(tokenizer::capacity);
         stream.connected();
     }
@@ -267,7 +267,7 @@ public final class TcpTransport extends ChannelInboundHandlerAdapter implements 
     }
 
     @Override
-    public void watchBuffers(BufferListener watch) {
+    public void watchBuffers(BufferUsageListener watch) {
         output.watchBuffers(watch);
     }
 
@@ -307,7 +307,7 @@ public final class TcpTransport extends ChannelInboundHandlerAdapter implements 
     @Override
     public void priority(Priority priority) {
         if (guard != null) {
-            guard.charge(BufferGuard.Output.SESSION);
+            guard.charge(ConnectionBufferLimiter.Output.SESSION);
             guard.priority(priority);
         }
     }

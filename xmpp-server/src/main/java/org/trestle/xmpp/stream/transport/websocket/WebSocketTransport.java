@@ -19,18 +19,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.trestle.cluster.budget.Priority;
 import org.trestle.net.Admission;
-import org.trestle.net.buffer.BufferGuard;
-import org.trestle.net.http.WebSocketMessages;
+import org.trestle.net.buffer.ConnectionBufferLimiter;
+import org.trestle.net.http.WebSocketMessageAssembler;
 import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.xmpp.stanza.Stanza;
-import org.trestle.xmpp.stream.BufferListener;
-import org.trestle.xmpp.stream.Protocol;
+import org.trestle.xmpp.stream.BufferUsageListener;
+import org.trestle.xmpp.stream.ListenerStreamRegistry;
 import org.trestle.xmpp.stream.ServerHeader;
 import org.trestle.xmpp.stream.StreamCore;
 import org.trestle.xmpp.stream.StreamCounters.Event;
-import org.trestle.xmpp.stream.StreamEndpoint;
 import org.trestle.xmpp.stream.StreamError;
 import org.trestle.xmpp.stream.StreamLimits;
+import org.trestle.xmpp.stream.StreamProtocolHandler;
 import org.trestle.xmpp.stream.StreamTransport;
 import org.trestle.xmpp.stream.StreamXml;
 import org.trestle.xmpp.stream.TransportSecurity;
@@ -55,7 +55,7 @@ public final class WebSocketTransport extends ChannelInboundHandlerAdapter imple
 
     private final WebClient client;
     private final StreamLimits limits;
-    private final StreamEndpoint endpoint;
+    private final ListenerStreamRegistry endpoint;
     private final Admission.Ticket ticket;
     private final Runnable onAuthenticated;
     private final StreamCore stream;
@@ -64,16 +64,16 @@ public final class WebSocketTransport extends ChannelInboundHandlerAdapter imple
     private final OutputBatcher output = new OutputBatcher(this::context, true);
 
     private @Nullable ChannelHandlerContext context;
-    private @Nullable BufferGuard guard;
+    private @Nullable ConnectionBufferLimiter guard;
 
     /** @param onAuthenticated called when the client has authenticated */
     public WebSocketTransport(
             WebClient client,
             StreamLimits limits,
-            StreamEndpoint endpoint,
+            ListenerStreamRegistry endpoint,
             Admission.Ticket ticket,
             Runnable onAuthenticated,
-            Function<StreamCore, Protocol> protocol) {
+            Function<StreamCore, StreamProtocolHandler> protocol) {
         this.client = client;
         this.limits = limits;
         this.endpoint = endpoint;
@@ -113,8 +113,8 @@ public final class WebSocketTransport extends ChannelInboundHandlerAdapter imple
     @Override
     public void handlerAdded(ChannelHandlerContext context) {
         this.context = context;
-        guard = BufferGuard.install(context.channel(), limits.buffers());
-        WebSocketMessages messages = context.pipeline().get(WebSocketMessages.class);
+        guard = ConnectionBufferLimiter.install(context.channel(), limits.buffers());
+        WebSocketMessageAssembler messages = context.pipeline().get(WebSocketMessageAssembler.class);
         guard.measure(() -> elements.bufferedBytes() + (messages == null ? 0 : messages.bufferedBytes()));
         context.channel().config().setWriteBufferWaterMark(limits.waterMark());
         stream.connected();
@@ -263,7 +263,7 @@ public final class WebSocketTransport extends ChannelInboundHandlerAdapter imple
     }
 
     @Override
-    public void watchBuffers(BufferListener watch) {
+    public void watchBuffers(BufferUsageListener watch) {
         output.watchBuffers(watch);
     }
 
@@ -315,7 +315,7 @@ public final class WebSocketTransport extends ChannelInboundHandlerAdapter imple
     @Override
     public void priority(Priority priority) {
         if (guard != null) {
-            guard.charge(BufferGuard.Output.SESSION);
+            guard.charge(ConnectionBufferLimiter.Output.SESSION);
             guard.priority(priority);
         }
     }

@@ -16,10 +16,10 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the cache with a simulated clock and downloads that the test completes. */
 final class PublicKeyCacheTest {
-    private static final KeyLookup ABSENT = new KeyLookup.Absent(404);
-    private static final KeyLookup DOWN = new KeyLookup.Failed("down");
+    private static final KeyLookupResult ABSENT = new KeyLookupResult.Absent(404);
+    private static final KeyLookupResult DOWN = new KeyLookupResult.Failed("down");
 
-    private final List<CompletableFuture<KeyLookup>> downloads = new ArrayList<>();
+    private final List<CompletableFuture<KeyLookupResult>> downloads = new ArrayList<>();
     private long nanos;
     private final PublicKeyCache cache = new PublicKeyCache(
             address -> {
@@ -28,23 +28,23 @@ final class PublicKeyCacheTest {
             },
             () -> nanos);
 
-    private static KeyLookup key(String id) throws Exception {
-        return new KeyLookup.Found(new SigningKeys(List.of(SigningKey.of(
+    private static KeyLookupResult key(String id) throws Exception {
+        return new KeyLookupResult.Found(new SigningKeys(List.of(SigningKey.of(
                 KeyPairGenerator.getInstance("Ed25519").generateKeyPair().getPublic(), id, null))));
     }
 
-    private CompletableFuture<KeyLookup> get(String name) {
+    private CompletableFuture<KeyLookupResult> get(String name) {
         return cache.get(URI.create("https://keys.test/" + name), PublicKeyCache.KEY_TTL, false)
                 .toCompletableFuture();
     }
 
-    private KeyLookup answer(CompletableFuture<KeyLookup> login, KeyLookup result) {
+    private KeyLookupResult answer(CompletableFuture<KeyLookupResult> login, KeyLookupResult result) {
         assertFalse(login.isDone());
         downloads.get(downloads.size() - 1).complete(result);
         return result(login);
     }
 
-    private static KeyLookup result(CompletableFuture<KeyLookup> login) {
+    private static KeyLookupResult result(CompletableFuture<KeyLookupResult> login) {
         assertTrue(login.isDone());
         return login.join();
     }
@@ -55,35 +55,35 @@ final class PublicKeyCacheTest {
 
     @Test
     void simultaneousLoginsWaitForOneDownload() throws Exception {
-        List<CompletableFuture<KeyLookup>> logins = Stream.generate(() -> get("a"))
+        List<CompletableFuture<KeyLookupResult>> logins = Stream.generate(() -> get("a"))
                 .limit(PublicKeyCache.MAX_WAITING_LOGINS)
                 .toList();
-        assertInstanceOf(KeyLookup.Failed.class, result(get("a")));
+        assertInstanceOf(KeyLookupResult.Failed.class, result(get("a")));
         assertEquals(1, downloads.size());
-        KeyLookup key = answer(logins.get(0), key("a"));
+        KeyLookupResult key = answer(logins.get(0), key("a"));
         logins.forEach(login -> assertEquals(key, result(login)));
         assertFalse(get("b").isDone(), "logins can wait again");
     }
 
     @Test
     void unknownIdsNeitherEvictAKeyNorBlockItsRefresh() throws Exception {
-        KeyLookup key = answer(get("a"), key("a"));
+        KeyLookupResult key = answer(get("a"), key("a"));
         for (int i = 0; i < 2 * PublicKeyCache.MAX_FILES; i++) {
             answer(get("unknown" + i), ABSENT);
         }
         for (int i = 0; i < PublicKeyCache.MAX_DOWNLOADS_PER_HOST; i++) {
             assertFalse(get("slow" + i).isDone());
         }
-        assertInstanceOf(KeyLookup.Failed.class, result(get("one-more")));
+        assertInstanceOf(KeyLookupResult.Failed.class, result(get("one-more")));
         assertEquals(key, result(get("a")));
         advance(PublicKeyCache.KEY_TTL);
-        KeyLookup renewed = key("a");
+        KeyLookupResult renewed = key("a");
         assertEquals(renewed, answer(get("a"), renewed));
     }
 
     @Test
     void aKeySurvivesAnOutageButNotItsWithdrawal() throws Exception {
-        KeyLookup key = answer(get("a"), key("a"));
+        KeyLookupResult key = answer(get("a"), key("a"));
         answer(get("b"), key("b"));
         advance(PublicKeyCache.KEY_TTL);
         assertEquals(key, answer(get("a"), DOWN));
@@ -98,10 +98,10 @@ final class PublicKeyCacheTest {
     void aKeySetAtADirectorysUrlDoesNotHideTheDirectory() throws Exception {
         KeyServerClient client = new KeyServerClient(cache);
         String url = "https://keys.test/server";
-        KeyLookup inDirectory = answer(client.find(url, "a").toCompletableFuture(), key("a"));
-        CompletableFuture<KeyLookup> login = client.find(url, "b").toCompletableFuture();
+        KeyLookupResult inDirectory = answer(client.find(url, "a").toCompletableFuture(), key("a"));
+        CompletableFuture<KeyLookupResult> login = client.find(url, "b").toCompletableFuture();
         downloads.get(1).complete(ABSENT);
-        KeyLookup inKeySet = answer(login, key("b"));
+        KeyLookupResult inKeySet = answer(login, key("b"));
         assertEquals(inDirectory, result(client.find(url, "a").toCompletableFuture()));
         assertEquals(inKeySet, result(client.find(url, "b").toCompletableFuture()));
     }
@@ -110,10 +110,10 @@ final class PublicKeyCacheTest {
     void anUnknownIdRefreshesAKeySetAtALimitedRate() throws Exception {
         KeyServerClient client = new KeyServerClient(cache);
         String url = "https://keys.test/jwks.json";
-        KeyLookup old = answer(client.find(url, "old").toCompletableFuture(), key("old"));
+        KeyLookupResult old = answer(client.find(url, "old").toCompletableFuture(), key("old"));
         assertEquals(old, result(client.find(url, "new").toCompletableFuture()));
         advance(PublicKeyCache.RETRY_INTERVAL);
-        KeyLookup rotated = key("new");
+        KeyLookupResult rotated = key("new");
         assertEquals(rotated, answer(client.find(url, "new").toCompletableFuture(), rotated));
         assertEquals(2, downloads.size());
     }

@@ -12,10 +12,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
-import org.trestle.cluster.api.ByteFormat;
 import org.trestle.cluster.api.Change;
 import org.trestle.cluster.api.Row;
 import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.cluster.sim.LocalTables;
 import org.trestle.cluster.time.Timers;
 import org.trestle.xmpp.feature.muc.model.Affiliation;
@@ -72,7 +72,7 @@ final class RoomStoreTest {
 
     @Test
     void decodesARowWithoutPrivacySettings() {
-        byte[] row = new ByteFormat(1).write(out -> {
+        byte[] row = new VersionedEncoding(1).write(out -> {
             RoomConfig.DEFAULT.write(out);
             out.writeBoolean(false);
             out.writeUTF("salt");

@@ -27,7 +27,7 @@ import org.trestle.xmpp.stream.FakeHost;
 import org.trestle.xmpp.stream.StreamLimits;
 import org.trestle.xmpp.stream.XmppStream;
 import org.trestle.xmpp.stream.c2s.ClientSettings;
-import org.trestle.xmpp.stream.c2s.WebStreams;
+import org.trestle.xmpp.stream.c2s.WebSocketBoshAcceptor;
 import org.trestle.xmpp.stream.transport.WebClient;
 import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.Namespaces;
@@ -44,8 +44,8 @@ final class BoshTransportTest {
 
     private final FakeHost host = new FakeHost();
     private final WebClient client = new WebClient(new InetSocketAddress("192.0.2.1", 1), true, "example.com");
-    private WebStreams streams =
-            new WebStreams(clock.eventLoop(), new ClientSettings(true, 3, StreamLimits.DEFAULT), host);
+    private WebSocketBoshAcceptor streams =
+            new WebSocketBoshAcceptor(clock.eventLoop(), new ClientSettings(true, 3, StreamLimits.DEFAULT), host);
     private String sid = "";
     private long rid = 100;
 
@@ -265,7 +265,7 @@ final class BoshTransportTest {
                 usual.writeHighWater(),
                 usual.maxWaiting(),
                 budgets);
-        streams = new WebStreams(clock.eventLoop(), new ClientSettings(true, 3, limits), host);
+        streams = new WebSocketBoshAcceptor(clock.eventLoop(), new ClientSettings(true, 3, limits), host);
         return budgets;
     }
 

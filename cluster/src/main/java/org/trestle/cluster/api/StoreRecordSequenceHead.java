@@ -1,0 +1,96 @@
+package org.trestle.cluster.api;
+
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The position (sequence number and time) of the latest {@linkplain Change#records record}. Records are bulk data that
+ * the Raft log delivers to each node's store; the replicated state keeps only this position. Unlike a log index, the
+ * sequence number continues when a node leaves its cluster and starts a new log. Immutable.
+ */
+public final class StoreRecordSequenceHead {
+    /**
+     * The replicated table that stores this position of the latest record, as well as the rows with which the nodes
+     * coordinate their record stores.
+     */
+    public static final String TABLE = ".store";
+
+    public static final String KEY = "head";
+    public static final int SEED_BYTES = 32;
+
+    private static final long FORK_DISTANCE = 1L << 32;
+    private static final int ROW_BYTES = SEED_BYTES + 2 * Long.BYTES;
+
+    private final byte[] seed;
+    private final long sequence;
+    private final long time;
+
+    public StoreRecordSequenceHead(byte[] seed, long sequence, long time) {
+        if (seed.length != SEED_BYTES) {
+            throw new IllegalArgumentException("a seed has " + SEED_BYTES + " bytes, not " + seed.length);
+        }
+        this.seed = seed;
+        this.sequence = sequence;
+        this.time = time;
+    }
+
+    /** Decodes a {@code StoreRecordSequenceHead} from its table row. Returns null if no record has been committed yet. */
+    public static @Nullable StoreRecordSequenceHead of(@Nullable Row row) {
+        if (row == null || row.value().length != ROW_BYTES) {
+            return null;
+        }
+        ByteBuffer value = ByteBuffer.wrap(row.value());
+        return new StoreRecordSequenceHead(
+                Arrays.copyOf(row.value(), SEED_BYTES),
+                value.getLong(SEED_BYTES),
+                value.getLong(SEED_BYTES + Long.BYTES));
+    }
+
+    /** Returns the secret random bytes that were chosen with the first record. The caller must not modify them. */
+    public byte[] seed() {
+        return seed;
+    }
+
+    /**
+     * Returns the ID of the record sequence. Two nodes whose heads have the same ID have identical records up to the
+     * lower of their two sequence numbers.
+     */
+    public long history() {
+        return ByteBuffer.wrap(seed).getLong(SEED_BYTES - Long.BYTES);
+    }
+
+    /**
+     * Returns the head of a new record sequence with the ID {@code history}, for a node that leaves its cluster. The
+     * sequence number jumps far ahead, so that it cannot collide with records that the node still applies while it is
+     * leaving.
+     */
+    public StoreRecordSequenceHead fork(long history) {
+        byte[] forked = seed.clone();
+        ByteBuffer.wrap(forked).putLong(SEED_BYTES - Long.BYTES, history);
+        return new StoreRecordSequenceHead(forked, sequence + FORK_DISTANCE, time);
+    }
+
+    /** Returns the sequence number of the last record. The first has number 1. */
+    public long sequence() {
+        return sequence;
+    }
+
+    /** Returns the time of the last record in milliseconds since 1970. It never decreases. */
+    public long time() {
+        return time;
+    }
+
+    /** Returns the head after {@code count} more records that were submitted at {@code submitted}. */
+    public StoreRecordSequenceHead advance(int count, long submitted) {
+        return new StoreRecordSequenceHead(seed, sequence + count, Math.max(time, submitted));
+    }
+
+    public byte[] encode() {
+        return ByteBuffer.allocate(ROW_BYTES)
+                .put(seed)
+                .putLong(sequence)
+                .putLong(time)
+                .array();
+    }
+}

@@ -1,0 +1,322 @@
+package org.trestle.cluster.bus;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.Unpooled;
+import io.netty.util.concurrent.EventExecutor;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.NodeBus.SendResult;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.time.Timers;
+
+/**
+ * Manages the frames that one event loop sends to other nodes, including the frames that come back as undeliverable.
+ * Used only on that event loop.
+ */
+final class EventLoopFrameSender {
+    private static final Duration CHECK_INTERVAL = IncomingFrames.ACK_INTERVAL;
+
+    /** Up to this size, copying a frame is cheaper than a composite buffer. */
+    private static final int MAX_COPIED_BYTES = 4 << 10;
+
+    private final TransportBus bus;
+    private final EventExecutor loop;
+    private final Timers timers;
+    private final int lane;
+    private final FrameHeader unaddressedHeader;
+    private final Map<NodeId, OutgoingFrames> links = new HashMap<>();
+    /**
+     * Frames that could not be sent, and unacknowledged frames that were sent before the epoch of this node or of their
+     * destination ended. They are passed to the handler of returned frames as soon as this node is serving clients.
+     */
+    private List<OutgoingFrames.Sent> toReturn = new ArrayList<>();
+
+    private long toReturnBytes;
+    private Runnable afterReturn = () -> {};
+    private boolean checkScheduled;
+    private final List<Awaited> awaited = new ArrayList<>();
+
+    /**
+     * A task that waits for acknowledgements.
+     *
+     * @param numbers the sequence number that each link must acknowledge
+     * @param awaitsResend whether some returned frames had not been resent yet when the wait began; if so, the task must also
+     *     wait for the acknowledgement of the resent frames
+     */
+    private record Awaited(Map<OutgoingFrames, Long> numbers, boolean awaitsResend, Runnable task) {}
+
+    EventLoopFrameSender(TransportBus bus, EventExecutor loop, Timers timers, int lane) {
+        this.timers = timers;
+        this.bus = bus;
+        this.loop = loop;
+        this.lane = lane;
+        this.unaddressedHeader = new FrameHeader(0, 0, lane, 0, false);
+    }
+
+    EventExecutor loop() {
+        return loop;
+    }
+
+    /**
+     * Sends {@code frame} and takes ownership of it.
+     *
+     * @param keep whether to queue the frame if it cannot be sent now
+     * @param onAck if not null, the receiver is asked for an immediate acknowledgement, after which this task runs
+     */
+    SendResult send(NodeId node, ByteBuf frame, boolean keep, @Nullable Runnable onAck) {
+        long epoch = bus.epoch();
+        OutgoingFrames link = link(node, epoch);
+        if (link == null) {
+            return keep ? returnLater(sent(node, frame, unaddressedHeader)) : refuse(frame);
+        }
+        if (!link.fits(frame.readableBytes(), Priority.RESERVED)) {
+            return refuse(frame);
+        }
+        OutgoingFrames.Sent sent =
+                sent(node, frame, new FrameHeader(epoch, link.receiver(), lane, link.next(), onAck != null));
+        if (!link.send(sent, keep)) {
+            return refuse(sent.frame());
+        }
+        if (onAck != null) {
+            link.onLastAcknowledged(onAck);
+        }
+        scheduleCheck();
+        // Do not report a disconnected link as congested, because the caller would then stop reading and delay
+        // unrelated stanzas. Backpressure is not needed here: the link's queue is bounded, and its frames are soon
+        // returned to the sender.
+        return link.isWaiting() || bus.isWritable(node) ? SendResult.SENT : SendResult.CONGESTED;
+    }
+
+    /**
+     * Takes ownership of {@code frame} without sending it. The frame is passed to the handler of returned frames as
+     * soon as this node is serving clients. Returns false if there is no room for it.
+     */
+    boolean keep(NodeId node, ByteBuf frame, long at, long position) {
+        OutgoingFrames.Sent sent = new OutgoingFrames.Sent(node, tagged(frame, unaddressedHeader), at, position);
+        return returnLater(sent) == SendResult.SENT;
+    }
+
+    boolean admits(NodeId node, int bytes, Priority priority) {
+        OutgoingFrames link = links.get(node);
+        return link == null ? bus.budget().admits(bytes, priority) : link.fits(bytes, priority);
+    }
+
+    /**
+     * Runs {@code task} once, after the frames that this sender currently holds have been passed to the handler of
+     * returned frames.
+     */
+    void onReturned(Runnable task) {
+        afterReturn = task;
+    }
+
+    private static SendResult refuse(ByteBuf frame) {
+        frame.release();
+        return SendResult.UNREACHABLE;
+    }
+
+    private OutgoingFrames.Sent sent(NodeId node, ByteBuf frame, FrameHeader tag) {
+        return new OutgoingFrames.Sent(node, tagged(frame, tag), bus.nanos(), bus.position());
+    }
+
+    private static ByteBuf tagged(ByteBuf frame, FrameHeader tag) {
+        int length = frame.readableBytes();
+        ByteBuf head =
+                frame.alloc().buffer(length <= MAX_COPIED_BYTES ? FrameHeader.LENGTH + length : FrameHeader.LENGTH);
+        tag.write(head);
+        if (length > MAX_COPIED_BYTES) {
+            if (frame.capacity() > frame.writerIndex() + MAX_COPIED_BYTES) {
+                // Release the unused capacity, because the budget is charged only for the readable bytes.
+                frame.capacity(frame.writerIndex());
+            }
+            return Unpooled.wrappedBuffer(head, frame);
+        }
+        head.writeBytes(frame);
+        frame.release();
+        return head;
+    }
+
+    /**
+     * Returns the link to {@code node} for the current epochs of this node and of {@code node}, or null if either of
+     * them is not up.
+     */
+    private @Nullable OutgoingFrames link(NodeId node, long epoch) {
+        OutgoingFrames known = links.get(node);
+        long receiver = bus.epochOf(node);
+        if (known != null && known.sender() == epoch && known.receiver() == receiver) {
+            return known;
+        }
+        if (known != null) {
+            links.remove(node);
+            reclaim(known);
+        }
+        if (epoch == 0 || bus.isOver(node, receiver)) {
+            return null;
+        }
+        OutgoingFrames fresh =
+                new OutgoingFrames(node, epoch, receiver, bus.budget(), frame -> bus.writeToLink(node, frame));
+        links.put(node, fresh);
+        return fresh;
+    }
+
+    private SendResult returnLater(OutgoingFrames.Sent sent) {
+        if (toReturnBytes > OutgoingFrames.MAX_UNACKNOWLEDGED_BYTES
+                || !bus.budget().admits(sent.frame().readableBytes(), Priority.RESERVED)) {
+            return refuse(sent.frame());
+        }
+        bus.budget().acquire(sent.frame());
+        toReturnBytes += sent.frame().readableBytes();
+        toReturn.add(sent);
+        scheduleCheck();
+        return SendResult.SENT;
+    }
+
+    private void reclaim(OutgoingFrames link) {
+        for (OutgoingFrames.Sent sent : link.drain()) {
+            toReturnBytes += sent.frame().readableBytes();
+            toReturn.add(sent);
+        }
+        scheduleCheck();
+    }
+
+    /** Handles an acknowledgement from the node. */
+    void acknowledged(NodeId node, FrameHeader ack) {
+        OutgoingFrames link = links.get(node);
+        if (link == null || link.sender() != ack.sender() || link.receiver() != ack.receiver()) {
+            return;
+        }
+        if ((ack.lane() & FrameHeader.PASSED) != 0) {
+            link.passed(ack.number());
+        } else {
+            link.acknowledge(ack.number(), ack.urgent());
+            checkAwaited();
+        }
+    }
+
+    void onAcknowledged(Runnable task) {
+        Map<OutgoingFrames, Long> numbers = new HashMap<>();
+        links.values().stream().filter(link -> !link.isEmpty()).forEach(link -> numbers.put(link, link.next() - 1));
+        if (numbers.isEmpty() && toReturn.isEmpty()) {
+            task.run();
+        } else {
+            awaited.add(new Awaited(numbers, !toReturn.isEmpty(), task));
+            scheduleCheck();
+        }
+    }
+
+    private void checkAwaited() {
+        if (awaited.isEmpty()) {
+            return;
+        }
+        List<Awaited> now = List.copyOf(awaited);
+        awaited.clear();
+        for (Awaited each : now) {
+            Map<OutgoingFrames, Long> numbers = each.numbers;
+            numbers.entrySet().removeIf(one -> one.getKey().acknowledged() >= one.getValue());
+            if (each.awaitsResend || numbers.keySet().stream().anyMatch(link -> links.get(link.node()) != link)) {
+                onAcknowledged(each.task); // Undeliverable frames were resent, so restart the wait to cover them too.
+            } else if (numbers.isEmpty()) {
+                each.task.run();
+            } else {
+                awaited.add(each);
+            }
+        }
+    }
+
+    private void scheduleCheck() {
+        if (!checkScheduled) {
+            checkScheduled = true;
+            timers.after(
+                    CHECK_INTERVAL,
+                    () -> loop.execute(() -> {
+                        checkScheduled = false;
+                        check();
+                    }));
+        }
+    }
+
+    /**
+     * Checks the unacknowledged frames of each link. They are retransmitted if they appear to be lost, or passed to the
+     * handler of returned frames if the epoch of this node or of their destination has ended.
+     */
+    void check() {
+        reclaimEndedLinks();
+        boolean waits = false;
+        for (OutgoingFrames link : links.values()) {
+            link.check(bus.isWritable(link.node()), bus.nanos());
+            waits |= !link.retainsNothing();
+        }
+        returnFrames();
+        checkAwaited();
+        if (waits || !toReturn.isEmpty() || !awaited.isEmpty()) {
+            scheduleCheck();
+        }
+    }
+
+    private void reclaimEndedLinks() {
+        for (OutgoingFrames link : List.copyOf(links.values())) {
+            if (link.sender() != bus.epoch() || bus.isOver(link.node(), link.receiver())) {
+                links.remove(link.node());
+                reclaim(link);
+            }
+        }
+    }
+
+    /** Immediately passes the frames that were sent to lost nodes to the handler of returned frames. */
+    void returnFramesNow() {
+        reclaimEndedLinks();
+        returnFrames();
+    }
+
+    private void returnFrames() {
+        if (bus.epoch() != 0 && !toReturn.isEmpty() && bus.hasReturnHandler()) {
+            List<OutgoingFrames.Sent> now = toReturn;
+            toReturn = new ArrayList<>();
+            toReturnBytes = 0;
+            // The handler may resend a frame. If that fails again, the frame is added to the new toReturn list, not to
+            // the list that is being iterated.
+            now.forEach(this::returnFrames);
+            afterReturn.run();
+            afterReturn = () -> {};
+        }
+    }
+
+    private void returnFrames(OutgoingFrames.Sent sent) {
+        ByteBuf frame = sent.frame();
+        bus.budget().release(frame);
+        frame.skipBytes(FrameHeader.LENGTH);
+        try {
+            bus.onReturned(sent);
+        } finally {
+            frame.release();
+        }
+    }
+
+    /** Returns whether all sent frames are acknowledged, or this node is fenced and cannot send anyway. */
+    boolean isSettled() {
+        return bus.epoch() == 0
+                || (toReturn.isEmpty() && links.values().stream().allMatch(OutgoingFrames::isEmpty));
+    }
+
+    /** Closes the sender and returns all unacknowledged frames. */
+    List<OutgoingFrames.Sent> close() {
+        links.values().forEach(this::reclaim);
+        links.clear();
+        List<OutgoingFrames.Sent> all = new ArrayList<>();
+        for (OutgoingFrames.Sent sent : toReturn) {
+            bus.budget().release(sent.frame());
+            if (sent.acked()) {
+                sent.frame().release();
+            } else {
+                all.add(sent);
+            }
+        }
+        toReturn = new ArrayList<>();
+        checkScheduled = true;
+        return all;
+    }
+}

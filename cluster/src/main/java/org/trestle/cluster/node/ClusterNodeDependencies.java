@@ -1,0 +1,38 @@
+package org.trestle.cluster.node;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.channel.EventLoop;
+import java.util.concurrent.Executor;
+import org.trestle.cluster.log.LogEngine;
+import org.trestle.cluster.membership.MembershipDirectories;
+import org.trestle.cluster.membership.TrustBundleStore;
+import org.trestle.cluster.state.ClusterState;
+import org.trestle.cluster.state.MemberCommandSubmitter;
+import org.trestle.cluster.state.StandbySelector;
+import org.trestle.cluster.state.StateMachineTables;
+import org.trestle.cluster.time.Timers;
+
+/**
+ * The components that a node keeps when it joins or leaves a cluster.
+ *
+ * @param loop the serial executor for decisions about this node
+ * @param files the serial executor for file I/O
+ */
+record ClusterNodeDependencies(
+        ClusterSettings settings,
+        MembershipDirectories directories,
+        LogEngine engine,
+        TransportFactory links,
+        Timers timers,
+        EventLoop loop,
+        Executor files,
+        MeterRegistry metrics,
+        ClusterState state,
+        StateMachineTables tables,
+        MemberCommandSubmitter nodes,
+        StandbySelector standbys,
+        TrustBundleStore trust,
+        DelegatingBus bus,
+        DelegatingRpc rpc,
+        ServingState serving,
+        ClusterListeners listeners) {}

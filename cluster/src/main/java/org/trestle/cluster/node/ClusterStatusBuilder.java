@@ -1,0 +1,119 @@
+package org.trestle.cluster.node;
+
+import java.math.BigInteger;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.cluster.api.ClusterStatus.Peer;
+import org.trestle.cluster.api.NodeAddress;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.NodeRole;
+import org.trestle.cluster.liveness.Liveness;
+import org.trestle.cluster.log.LogStatus;
+import org.trestle.cluster.membership.AdmissionProtocol;
+import org.trestle.cluster.membership.MembershipRows;
+
+/** Builds the cluster status from this node's current knowledge, also when it has no quorum. */
+final class ClusterStatusBuilder {
+    private static final Pattern IPV4 = Pattern.compile("\\d{1,3}(\\.\\d{1,3}){3}");
+    private static final Comparator<Peer> BY_ADDRESS = Comparator.comparing((Peer peer) -> order(peer.client()))
+            .thenComparingInt(peer -> peer.client().port())
+            .thenComparing(Peer::id);
+
+    private ClusterStatusBuilder() {}
+
+    static ClusterStatus of(
+            ClusterNodeDependencies components,
+            @Nullable LocalMember localMember,
+            NodeId self,
+            @Nullable String notice) {
+        if (localMember == null) {
+            Peer ownPeer = self(components, self, false);
+            return new ClusterStatus(
+                    self, false, NodeRole.JOINING, 0, null, null, null, 0, List.of(ownPeer), notice, null);
+        }
+        LogStatus log = localMember.log().status();
+        List<Peer> peers = peers(components, localMember, log, self);
+        boolean clustered = MembershipRows.clustered(components.tables()) || peers.size() > 1;
+        return new ClusterStatus(
+                self,
+                clustered,
+                role(components, localMember, log, self),
+                log.term(),
+                log.leader(),
+                localMember.leaders().since(),
+                localMember.leaders().at(),
+                log.commitIndex(),
+                peers,
+                notice != null || localMember.problem().isEmpty() ? notice : localMember.problem(),
+                components.state().use());
+    }
+
+    private static NodeRole role(
+            ClusterNodeDependencies components, LocalMember localMember, LogStatus log, NodeId self) {
+        boolean votes = log.members().stream().anyMatch(member -> member.id().equals(self) && member.voting());
+        if (localMember.joining() && !votes) {
+            return NodeRole.JOINING;
+        }
+        if (!components.serving().serving()) {
+            return NodeRole.NO_QUORUM;
+        }
+        if (log.leading()) {
+            return NodeRole.LEADER;
+        }
+        return log.leader() == null ? NodeRole.CANDIDATE : NodeRole.FOLLOWER;
+    }
+
+    private static List<Peer> peers(
+            ClusterNodeDependencies components, LocalMember localMember, LogStatus log, NodeId self) {
+        Map<NodeId, Boolean> votes = new LinkedHashMap<>();
+        log.members().forEach(member -> votes.put(member.id(), member.voting()));
+        if (!votes.getOrDefault(self, false)) {
+            // This node is not a voter, so it is joining or leaving. Its Raft configuration may be incomplete, so also
+            // list the nodes in its address book.
+            localMember.addressBook().contacts(log).forEach(contact -> votes.putIfAbsent(contact.id(), true));
+            votes.putIfAbsent(self, false);
+        }
+        List<Peer> peers = new ArrayList<>();
+        votes.forEach((id, voting) ->
+                peers.add(id.equals(self) ? self(components, id, voting) : peer(localMember, id, voting)));
+        peers.sort(BY_ADDRESS);
+        return peers;
+    }
+
+    private static Peer self(ClusterNodeDependencies components, NodeId self, boolean voting) {
+        ClusterSettings settings = components.settings();
+        return new Peer(self, settings.name(), settings.cluster(), settings.client(), voting, true, Duration.ZERO);
+    }
+
+    private static Peer peer(LocalMember localMember, NodeId id, boolean voting) {
+        AdmissionProtocol.@Nullable Member member = localMember.addressBook().find(id);
+        Liveness liveness = localMember.liveness();
+        boolean up = liveness.up(id);
+        Duration sinceContact = liveness.sinceHeard(id);
+        if (member == null) {
+            NodeAddress unknownAddress = new NodeAddress("unknown", 1);
+            return new Peer(id, "unknown", unknownAddress, unknownAddress, voting, up, sinceContact);
+        }
+        return new Peer(id, member.name(), member.cluster(), member.client(), voting, up, sinceContact);
+    }
+
+    /** Returns a sort key that orders IPv4 addresses numerically, followed by all other hosts alphabetically. */
+    private static String order(NodeAddress address) {
+        if (!IPV4.matcher(address.host()).matches()) {
+            return "~" + address.host();
+        }
+        BigInteger number = BigInteger.ZERO;
+        for (String part : address.host().split("\\.", -1)) {
+            number = number.shiftLeft(8).add(new BigInteger(part));
+        }
+        return String.format(Locale.ROOT, "%012d", number);
+    }
+}

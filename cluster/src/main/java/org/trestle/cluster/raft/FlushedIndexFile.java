@@ -1,0 +1,66 @@
+package org.trestle.cluster.raft;
+
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.util.Arrays;
+import java.util.zip.CRC32C;
+
+/**
+ * Stores, beside the log, the index up to which the log is known to be on disk. It distinguishes a torn entry that was
+ * never acknowledged, which may be truncated, from an acknowledged one, which must be present. The mark is written
+ * without fsync, so after a power failure it may be too low, but never too high.
+ */
+final class FlushedIndexFile implements AutoCloseable {
+    static final String FILE = "synced";
+    private static final int BYTES = 8 + 4;
+
+    private final FileChannel file;
+    private final ByteBuffer buffer = ByteBuffer.allocate(BYTES);
+    private long mark;
+
+    FlushedIndexFile(Path directory) throws IOException {
+        mark = read(directory);
+        file = FileChannel.open(directory.resolve(FILE), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
+    }
+
+    /** Returns the mark in {@code directory}, or 0 if it is missing or unreadable. */
+    static long read(Path directory) throws IOException {
+        Path path = directory.resolve(FILE);
+        byte[] bytes = Files.exists(path) ? Files.readAllBytes(path) : new byte[0];
+        if (bytes.length < BYTES) {
+            return 0;
+        }
+        ByteBuffer in = ByteBuffer.wrap(bytes);
+        long mark = in.getLong();
+        return in.getInt() == checksum(Arrays.copyOf(bytes, 8)) ? mark : 0;
+    }
+
+    long mark() {
+        return mark;
+    }
+
+    void set(long index) throws IOException {
+        if (index != mark) {
+            mark = index;
+            buffer.clear();
+            buffer.putLong(index);
+            buffer.putInt(checksum(Arrays.copyOf(buffer.array(), 8))).flip();
+            file.write(buffer, 0);
+        }
+    }
+
+    private static int checksum(byte[] bytes) {
+        CRC32C crc = new CRC32C();
+        crc.update(bytes, 0, bytes.length);
+        return (int) crc.getValue();
+    }
+
+    @Override
+    public void close() throws IOException {
+        file.close();
+    }
+}

@@ -1,0 +1,54 @@
+package org.trestle.cluster.raft;
+
+import io.atomix.cluster.MemberId;
+import io.atomix.protocols.raft.cluster.RaftMember;
+import io.atomix.protocols.raft.impl.RaftContext;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Comparator;
+import java.util.List;
+import org.trestle.cluster.log.LogStatus;
+import org.trestle.cluster.time.Timers;
+
+/**
+ * Builds the current status of the log. Its indexes are command numbers as the state machine counts them, not Raft log
+ * indexes. Thread-safe.
+ */
+record LogStatusBuilder(
+        RaftContext raft,
+        RaftHandler handler,
+        QuorumContactTracker clock,
+        DeduplicatingStateMachine replica,
+        RaftMessageSender link,
+        LeadershipTransfer leadershipTransfer,
+        Timers timers) {
+
+    LogStatus status() {
+        MemberId self = raft.getCluster().getMember().memberId();
+        RaftMember leader = raft.getLeader();
+        Collection<RaftMember> members = raft.getCluster().getMembers();
+        long position = replica.position();
+        long behind = Math.max(0, raft.getCommitIndex() - raft.getLastApplied());
+        return new LogStatus(
+                handler.settled(),
+                raft.getTerm(),
+                leader == null ? null : MemberIds.node(leader.memberId()),
+                position + behind,
+                position,
+                clock.quorumHeard(self, members, timers.nanos()),
+                listed(members, self),
+                leadershipTransfer.transferredTerm());
+    }
+
+    private List<LogStatus.Member> listed(Collection<RaftMember> members, MemberId self) {
+        List<LogStatus.Member> all = new ArrayList<>(members.size());
+        for (RaftMember member : members) {
+            if (!link.retired() || !member.memberId().equals(self)) {
+                all.add(new LogStatus.Member(
+                        MemberIds.node(member.memberId()), member.getType() == RaftMember.Type.ACTIVE));
+            }
+        }
+        all.sort(Comparator.comparing(LogStatus.Member::id));
+        return all;
+    }
+}

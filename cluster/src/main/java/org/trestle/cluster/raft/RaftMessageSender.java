@@ -1,0 +1,246 @@
+package org.trestle.cluster.raft;
+
+import io.atomix.cluster.MemberId;
+import io.atomix.protocols.raft.RaftServer;
+import io.atomix.protocols.raft.cluster.impl.RaftMemberContext;
+import io.atomix.protocols.raft.impl.RaftContext;
+import io.atomix.protocols.raft.protocol.AppendRequest;
+import io.atomix.protocols.raft.protocol.AppendResponse;
+import io.atomix.protocols.raft.protocol.ConfigureRequest;
+import io.atomix.protocols.raft.protocol.InstallRequest;
+import io.atomix.protocols.raft.protocol.JoinRequest;
+import io.atomix.protocols.raft.protocol.LeaveRequest;
+import io.atomix.protocols.raft.protocol.PollRequest;
+import io.atomix.protocols.raft.protocol.RaftResponse;
+import io.atomix.protocols.raft.protocol.ReconfigureRequest;
+import io.atomix.protocols.raft.protocol.VoteRequest;
+import java.time.Duration;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.time.Timers;
+import org.trestle.cluster.transport.PeerException;
+import org.trestle.cluster.transport.PeerTransport;
+
+/** Sends Raft messages, each with an explicit timeout, and records the responses in the quorum clock. Thread-safe. */
+final class RaftMessageSender implements RaftProtocolAdapter.Sender {
+    static final String SUBJECT = "raft";
+    /** The response that tells the sender of a Raft message that it has been removed from the cluster. */
+    static final String RETIRED = "retired";
+
+    private static final Duration CHANGE_TIMEOUT = Duration.ofSeconds(2);
+    private static final Duration SNAPSHOT_TIMEOUT = Duration.ofSeconds(5);
+
+    private final PeerTransport transport;
+    private final Timers timers;
+    private final ElectionBackoff backoff;
+    private final QuorumContactTracker clock;
+    private final LeaderLossDetector loss;
+    private final Set<MemberId> compactReaders = ConcurrentHashMap.newKeySet();
+    private volatile @Nullable RaftContext context;
+    private volatile @Nullable BiFunction<MemberId, RaftCodec.Envelope, CompletableFuture<RaftCodec.Envelope>> local;
+    private volatile boolean closed;
+    private volatile boolean retired;
+
+    RaftMessageSender(
+            PeerTransport transport,
+            Timers timers,
+            ElectionBackoff backoff,
+            QuorumContactTracker clock,
+            LeaderLossDetector loss) {
+        this.transport = transport;
+        this.timers = timers;
+        this.backoff = backoff;
+        this.clock = clock;
+        this.loss = loss;
+    }
+
+    void attach(
+            RaftContext raft, BiFunction<MemberId, RaftCodec.Envelope, CompletableFuture<RaftCodec.Envelope>> handler) {
+        context = raft;
+        local = handler;
+    }
+
+    void close() {
+        closed = true;
+    }
+
+    /** Returns whether this node was removed, either by leaving or according to another member's response. */
+    boolean retired() {
+        return retired;
+    }
+
+    void retire() {
+        retired = true;
+    }
+
+    @Override
+    public <T> CompletableFuture<T> send(MemberId to, Object message, Class<T> answer) {
+        long sent = timers.nanos();
+        CompletableFuture<T> answered = request(to, message).thenApply(envelope -> {
+            recordResponse(to, message, envelope.message(), sent);
+            return answer.cast(envelope.message());
+        });
+        if (message instanceof AppendRequest request) {
+            return inTerm(request.term(), answered);
+        } else if (message instanceof ConfigureRequest request) {
+            return inTerm(request.term(), answered);
+        } else if (message instanceof InstallRequest request) {
+            return inTerm(request.term(), answered);
+        }
+        return answered;
+    }
+
+    /**
+     * Wraps the future of a leader's request so that it never completes if {@code term} has ended when the response
+     * arrives. This works around an Atomix bug. Atomix resets its count of in-flight requests per member in each term,
+     * but decrements it for responses from earlier terms too. The count then becomes negative, and Atomix stops sending
+     * heartbeats.
+     */
+    private <T> CompletableFuture<T> inTerm(long term, CompletableFuture<T> answered) {
+        RaftContext raft = context;
+        if (raft == null) {
+            return answered;
+        }
+        CompletableFuture<T> current = new CompletableFuture<>();
+        answered.whenCompleteAsync(
+                (answer, error) -> {
+                    if (raft.getTerm() != term) {
+                        return;
+                    }
+                    if (error == null) {
+                        current.complete(answer);
+                    } else {
+                        current.completeExceptionally(error);
+                    }
+                },
+                raft.getThreadContext());
+        return current;
+    }
+
+    /**
+     * Sends {@code message} and completes with the response and its metadata, or fails at the message's timeout at the
+     * latest.
+     */
+    CompletableFuture<RaftCodec.Envelope> request(MemberId to, Object message) {
+        BiFunction<MemberId, RaftCodec.Envelope, CompletableFuture<RaftCodec.Envelope>> handler = local;
+        if (closed || handler == null) {
+            return CompletableFuture.failedFuture(
+                    new PeerException(PeerException.Kind.UNREACHABLE, "this log is closed"));
+        }
+        long note = note(to, message);
+        if (to.id().equals(transport.self().value())) {
+            return within(timeout(message), handler.apply(to, new RaftCodec.Envelope(message, note, 0)));
+        }
+        byte[] encoded = RaftCodec.encode(
+                new RaftCodec.Envelope(message, note, RaftCodec.READS_COMPACT), compactReaders.contains(to));
+        return transport
+                .request(MemberIds.node(to), SUBJECT, encoded, timeout(message))
+                .toCompletableFuture()
+                .whenComplete((bytes, failure) -> {
+                    if (failure != null) {
+                        // Stop using the compact format: the member may now run an older release.
+                        compactReaders.remove(to);
+                    } else if (RaftCodec.isCompact(bytes)) {
+                        compactReaders.add(to);
+                    }
+                })
+                .thenApply(bytes -> {
+                    RaftCodec.Envelope envelope = RaftCodec.decode(bytes);
+                    if (RETIRED.equals(envelope.message())) {
+                        retired = true;
+                        throw new IllegalStateException("this node was removed from the cluster");
+                    }
+                    return envelope;
+                });
+    }
+
+    private <T> CompletableFuture<T> within(Duration timeout, CompletableFuture<T> answer) {
+        if (answer.isDone()) {
+            return answer;
+        }
+        CompletableFuture<T> bounded = new CompletableFuture<>();
+        Timers.Timer timer = timers.after(
+                timeout,
+                () -> bounded.completeExceptionally(
+                        new PeerException(PeerException.Kind.TIMEOUT, "no answer in time")));
+        answer.whenComplete((value, error) -> {
+            timer.cancel();
+            if (error != null) {
+                bounded.completeExceptionally(error);
+            } else {
+                bounded.complete(value);
+            }
+        });
+        return bounded;
+    }
+
+    private Duration timeout(Object message) {
+        if (message instanceof InstallRequest) {
+            return SNAPSHOT_TIMEOUT;
+        }
+        if (message instanceof PollRequest || message instanceof VoteRequest) {
+            return backoff.voteTimeout();
+        }
+        boolean change = message instanceof JoinRequest
+                || message instanceof LeaveRequest
+                || message instanceof ReconfigureRequest;
+        return change ? CHANGE_TIMEOUT : backoff.requestTimeout();
+    }
+
+    /**
+     * Returns the age of the quorum contact that this leader reports to member {@code to}, which renews its lease from
+     * that value. It is the time since the leader last heard a quorum or last heard this member, whichever is longer.
+     * Thus a member that hears the leader but cannot reach it loses its lease, as it must, because the leader will
+     * declare it lost.
+     */
+    long quorumAge(RaftContext raft, MemberId to) {
+        long now = timers.nanos();
+        long quorum = clock.asLeader(
+                raft.getCluster().getMember().memberId(), raft.getCluster().getMembers(), now);
+        long heard = transport.lastHeard(MemberIds.node(to));
+        long answered = now - clock.answered(to, heard);
+        return Math.max(now - quorum, heard == 0 ? answered : Math.min(answered, now - heard));
+    }
+
+    private long note(MemberId to, Object message) {
+        RaftContext raft = context;
+        if (raft == null) {
+            return 0;
+        }
+        if (message instanceof AppendRequest) {
+            return quorumAge(raft, to);
+        }
+        if (message instanceof String) {
+            return raft.getTerm();
+        }
+        return message instanceof PollRequest && loss.leaderRefuses() ? 1 : 0;
+    }
+
+    private void recordResponse(MemberId from, Object message, Object answer, long sent) {
+        RaftContext raft = context;
+        if (raft == null
+                || !(message instanceof AppendRequest request)
+                || !(answer instanceof AppendResponse response)
+                || response.status() != RaftResponse.Status.OK
+                || request.term() != raft.getTerm()
+                || raft.getRole() != RaftServer.Role.LEADER) {
+            return;
+        }
+        if (response.term() == request.term()) {
+            clock.acknowledged(from, sent);
+        }
+        if (RaftSafetyGuards.wantsSnapshot(request, response)) {
+            // The member rejected entries that would leave a gap in its log, so it lacks the snapshot that Atomix
+            // believes it has sent. Make Atomix send the snapshot again.
+            raft.getThreadContext().execute(() -> {
+                RaftMemberContext member = raft.getCluster().getMemberState(from);
+                if (member != null) {
+                    member.setSnapshotIndex(0);
+                }
+            });
+        }
+    }
+}

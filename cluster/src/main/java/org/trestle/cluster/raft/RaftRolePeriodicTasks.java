@@ -1,0 +1,33 @@
+package org.trestle.cluster.raft;
+
+import io.atomix.protocols.raft.impl.RaftContext;
+import java.time.Duration;
+import org.trestle.cluster.log.LogException;
+import org.trestle.cluster.time.Timers;
+
+/** The periodic tasks that Atomix's roles omit and that require reflection. Runs on the Raft thread. */
+record RaftRolePeriodicTasks(ElectionTimer election, HeartbeatScheduler heartbeats, CommitAdvancer commits) {
+
+    static RaftRolePeriodicTasks of(
+            RaftContext raft,
+            QuorumContactTracker clock,
+            Timers timers,
+            LightweightHeartbeats lightweightHeartbeats,
+            Duration silence)
+            throws LogException {
+        try {
+            return new RaftRolePeriodicTasks(
+                    new ElectionTimer(raft, clock, timers),
+                    new HeartbeatScheduler(raft, lightweightHeartbeats, timers, silence),
+                    new CommitAdvancer(raft));
+        } catch (ReflectiveOperationException otherVersion) {
+            throw new LogException("unsupported version of the Atomix Raft library", otherVersion);
+        }
+    }
+
+    void run() {
+        election.ensureRunning();
+        heartbeats.ensureRunning();
+        commits.advance();
+    }
+}

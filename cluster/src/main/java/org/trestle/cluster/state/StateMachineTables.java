@@ -1,0 +1,183 @@
+package org.trestle.cluster.state;
+
+import java.util.Iterator;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.StateUsage;
+import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.TableCatalog;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.TablesSnapshot;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.Resource;
+import org.trestle.cluster.log.ReplicatedLog;
+
+/**
+ * Implements the replicated tables on top of the state machine. A change that exceeds one of the {@link StateLimits} or
+ * writes a row twice is rejected with {@link IllegalArgumentException} before it is sent.
+ */
+public final class StateMachineTables implements Tables {
+    private final ClusterState state;
+    private final Supplier<ReplicatedLog> log;
+    private final ApplyBarrier others;
+    private final CommandSubmitter submission;
+    private final boolean declaredOnly;
+
+    /** {@code log} is queried for each write, because the log changes when the node joins or leaves. */
+    public StateMachineTables(ClusterState state, Supplier<ReplicatedLog> log, ApplyBarrier others) {
+        this(state, log, others, false);
+    }
+
+    private StateMachineTables(
+            ClusterState state, Supplier<ReplicatedLog> log, ApplyBarrier others, boolean declaredOnly) {
+        this.declaredOnly = declaredOnly;
+        this.state = state;
+        this.log = log;
+        this.others = others;
+        this.submission = new CommandSubmitter(log, state.commitLatency()::record);
+    }
+
+    /** Returns a view of the same tables that refuses to write a table which is missing from {@link TableCatalog}. */
+    public StateMachineTables declaredOnly() {
+        return new StateMachineTables(state, log, others, true);
+    }
+
+    private void checkDeclared(Change change) {
+        if (declaredOnly) {
+            TableCatalog.requireDeclared(change);
+        }
+    }
+
+    @Override
+    public CompletionStage<Outcome> commit(Change change) {
+        checkDeclared(change);
+        ReplicatedTableState.checkDistinct(change);
+        return submit(withRecords(change, new Command.Write(change)));
+    }
+
+    @Override
+    public CompletionStage<Outcome> commitInEpoch(NodeId node, Change change) {
+        if (state.level() < Cluster.RESOURCE_LIMITS) {
+            return commit(change);
+        }
+        checkDeclared(change);
+        ReplicatedTableState.checkDistinct(change);
+        return submit(withRecords(
+                change, new Command.WriteInEpoch(node, state.epochs().epoch(node), change)));
+    }
+
+    private Command withRecords(Change change, Command write) {
+        return change.records().isEmpty() ? write : state.records().command(write);
+    }
+
+    private CompletionStage<Outcome> submit(Command command) {
+        if (command instanceof Command.WriteRecords && !state.records().isSupported()) {
+            return CommandSubmitter.fail("a member runs a release without a store; nothing was written");
+        }
+        return submission.submit(command).thenCompose(reply -> switch (reply.status()) {
+            case APPLIED -> done(new Outcome(true, null, reply.index()));
+            case CONFLICT -> done(new Outcome(false, reply.detail(), reply.index()));
+            case DEPOSED -> CommandSubmitter.fail("the cluster has declared this node lost; nothing was written");
+            case FULL -> CommandSubmitter.full(reply);
+            default -> CommandSubmitter.fail("the cluster refused the change, nothing was written: " + reply.detail());
+        });
+    }
+
+    @Override
+    public CompletionStage<Void> stage(String name, int number, Change piece) {
+        checkDeclared(piece);
+        CompletionStage<Void> done = CompletableFuture.completedFuture(null);
+        for (Change part : StagedChange.put(name, number, piece)) {
+            done = done.thenCompose(before -> commit(part)).thenAccept(there -> {});
+        }
+        return done;
+    }
+
+    @Override
+    public CompletionStage<Outcome> commitStaged(String name, int pieces) {
+        return submit(new Command.WriteStaged(name, pieces));
+    }
+
+    private static CompletionStage<Outcome> done(Outcome outcome) {
+        return CompletableFuture.completedFuture(outcome);
+    }
+
+    @Override
+    public @Nullable Row get(String table, String key) {
+        return state.tables().table(table).get(key);
+    }
+
+    @Override
+    public List<Row> rows(String table) {
+        return state.tables().table(table).list();
+    }
+
+    @Override
+    public List<Row> rows(String table, String prefix) {
+        return state.tables().table(table).list(prefix);
+    }
+
+    @Override
+    public Iterator<Row> rowsFrom(String table, int offset) {
+        return state.tables().table(table).iterator(offset);
+    }
+
+    @Override
+    public int size(String table) {
+        return state.tables().table(table).size();
+    }
+
+    @Override
+    public Set<String> names() {
+        return state.tableNames();
+    }
+
+    @Override
+    public StateUsage.Part use(Resource share) {
+        return state.budget().use(share);
+    }
+
+    @Override
+    public boolean admits(Resource share, Priority priority) {
+        return state.budget().admits(share, priority);
+    }
+
+    @Override
+    public TablesSnapshot image() {
+        return state.tablesImage();
+    }
+
+    @Override
+    public Subscription watch(String table, BiConsumer<@Nullable Row, @Nullable Row> listener) {
+        return state.watch(table, listener);
+    }
+
+    @Override
+    public void batch(Runnable committing) {
+        log.get().batch(committing);
+    }
+
+    @Override
+    public Subscription onBatchApplied(Runnable task) {
+        return state.onBatchApplied(task);
+    }
+
+    @Override
+    public CompletionStage<Void> barrier() {
+        return log.get().barrier().thenAccept(index -> {});
+    }
+
+    @Override
+    public CompletionStage<Void> awaitAppliedEverywhere() {
+        return others.awaitAppliedEverywhere(state.appliedIndex());
+    }
+}

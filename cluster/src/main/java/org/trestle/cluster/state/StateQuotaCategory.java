@@ -1,0 +1,122 @@
+package org.trestle.cluster.state;
+
+import org.trestle.cluster.api.StoreRecordSequenceHead;
+import org.trestle.cluster.budget.Resource;
+
+/**
+ * A kind of content in the replicated state, and its quota (share) of the state's memory limit. The kinds that clients
+ * can fill stop growing first, so that space remains for operators. These numbers decide what the state machine
+ * accepts, so changing them requires a new feature level.
+ */
+enum StateQuotaCategory {
+    MESSAGES(Resource.STATE_MESSAGES, "offline messages", 50, 75, 0, "they are deleted when their recipients log in"),
+    BELONGINGS(
+            Resource.STATE_ACCOUNT_DATA,
+            "rosters, block lists and other account data",
+            50,
+            80,
+            0,
+            "\"xmpp user del\" removes a user and all their data"),
+    SESSIONS(
+            Resource.STATE_SESSIONS, "sessions of users and components", 50, 90, 0, "space is freed when sessions end"),
+    ACCOUNTS(Resource.STATE_ACCOUNTS, "accounts", 90, 90, 0, "\"xmpp user del\" removes one"),
+    SETTINGS(Resource.STATE_SETTINGS, "settings, secrets and members", 10, 0, 10, "remove what is not needed"),
+    /** Exists from feature level 5. At lower levels rooms are charged to {@link #SETTINGS}. */
+    ROOMS(Resource.STATE_ROOMS, "rooms", 20, 85, 5, "\"xmpp room list\" shows the largest");
+
+    private static final String OF_ACCOUNT = "of-account.";
+    private static final String OF_ROOM = "of-room.";
+    private static final String OFFLINE = OF_ACCOUNT + "offline";
+    private static final String OFFLINE_CLAIMS = OF_ACCOUNT + "offline-taker";
+    private static final String ARCHIVE_SENDERS = "archive-senders";
+    private static final String ACCOUNT_STATUS = OF_ACCOUNT + "standing";
+    private static final String SECOND_CREDENTIALS = OF_ACCOUNT + "other-form";
+
+    final Resource resource;
+    final String label;
+    /** The maximum percentage of the state's memory limit that this kind of content may use. */
+    final int maxPercent;
+    /**
+     * Once this kind of content exceeds its {@link #guaranteedPercent}, it may grow only while the whole replicated
+     * state uses less than this percentage of the state's memory limit.
+     */
+    final int totalPercent;
+    /**
+     * The percentage of the state's memory limit that this kind of content may always use, however large the other
+     * kinds are.
+     */
+    final int guaranteedPercent;
+
+    final String remedy;
+
+    StateQuotaCategory(
+            Resource resource, String label, int maxPercent, int totalPercent, int guaranteedPercent, String remedy) {
+        this.resource = resource;
+        this.label = label;
+        this.maxPercent = maxPercent;
+        this.totalPercent = totalPercent;
+        this.guaranteedPercent = guaranteedPercent;
+        this.remedy = remedy;
+    }
+
+    /**
+     * Returns the kind of content in a table from feature level 5 on. Tables that clients can fill are never classified
+     * as {@link #SETTINGS}.
+     */
+    static StateQuotaCategory of(String table) {
+        return switch (table) {
+            case "rooms", "room-occupants", "room-events" -> ROOMS;
+            case OFFLINE_CLAIMS -> MESSAGES;
+            case "pubsub-nodes" -> BELONGINGS;
+            case ARCHIVE_SENDERS -> SESSIONS;
+            case ACCOUNT_STATUS, SECOND_CREDENTIALS, ".deleted-names" -> ACCOUNTS;
+            default -> table.startsWith(OF_ROOM) ? ROOMS : belowLevel5(table);
+        };
+    }
+
+    /** Returns the kind of content in a table as members with a feature level below 5 compute it. */
+    static StateQuotaCategory belowLevel5(String table) {
+        return switch (table) {
+            case OFFLINE -> MESSAGES;
+            case OFFLINE_CLAIMS, ACCOUNT_STATUS -> SETTINGS;
+            // Staged changes are charged to accounts, because they consist almost entirely of account rows.
+            case "users", StagedChange.TABLE -> ACCOUNTS;
+            default -> table.startsWith(OF_ACCOUNT) ? BELONGINGS : SETTINGS;
+        };
+    }
+
+    /**
+     * Returns whether a table may be written even when the replicated state is full (from feature level 5 on). Its size
+     * is still counted. The exempt tables are needed to deliver messages, to change a password, and to disable or
+     * delete an account. They stay small: each has at most one small row per account or session, or, for
+     * {@link StoreRecordSequenceHead#TABLE}, a fixed maximum number of rows.
+     */
+    static boolean isAlwaysAdmitted(String table) {
+        return switch (table) {
+            case OFFLINE_CLAIMS,
+                    ARCHIVE_SENDERS,
+                    ACCOUNT_STATUS,
+                    SECOND_CREDENTIALS,
+                    ".deleted-names",
+                    StoreRecordSequenceHead.TABLE -> true;
+            default -> false;
+        };
+    }
+
+    /**
+     * Returns whether rows of this kind of content also count against the quota of the owning account, whose name
+     * begins the row's key.
+     */
+    boolean isPerAccount() {
+        return this == MESSAGES || this == BELONGINGS;
+    }
+
+    /**
+     * Returns whether memory used by rooms counts when deciding if the state is too full ({@link #totalPercent}) for
+     * this kind of content to grow. It does not count for the kinds that logins and operators' commands write, so that
+     * full rooms cannot make those operations fail.
+     */
+    boolean yieldsToRooms() {
+        return this == MESSAGES || this == ROOMS;
+    }
+}

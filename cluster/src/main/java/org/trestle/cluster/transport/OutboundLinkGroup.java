@@ -1,0 +1,230 @@
+package org.trestle.cluster.transport;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.EventLoop;
+import io.netty.util.concurrent.EventExecutor;
+import io.netty.util.concurrent.FastThreadLocal;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.NodeAddress;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.api.Subscription;
+
+/**
+ * The outgoing links of one set of event loops: for each peer one request link, and one one-way link per loop. A
+ * transport has a data plane for client traffic and a control plane for Raft and failure detection; they share the
+ * address book and the handlers. Calls from other threads use the first loop.
+ */
+final class OutboundLinkGroup implements PeerTransport {
+    private final NettyTransport owner;
+    private final LinkContext context;
+    private final Map<NodeId, RequestLink> requestLinks = new ConcurrentHashMap<>();
+    private final List<EventLoopPeerLinks> loops;
+    private final FastThreadLocal<EventLoopPeerLinks> ownLoop = new FastThreadLocal<>() {
+        @Override
+        protected EventLoopPeerLinks initialValue() {
+            return loopOfThisThread();
+        }
+    };
+
+    OutboundLinkGroup(NettyTransport owner, LinkContext context, List<EventLoop> loops) {
+        this.owner = owner;
+        this.context = context;
+        this.loops = loops.stream()
+                .map(loop -> new EventLoopPeerLinks(context, loop))
+                .toList();
+    }
+
+    /** Dials the node at once, without waiting for the end of the backoff. */
+    void redial(NodeId node) {
+        Stream.<OutboundLink>concat(
+                        Stream.ofNullable(requestLinks.get(node)),
+                        loops.stream().flatMap(loop -> Stream.ofNullable(loop.to(node))))
+                .forEach(link -> link.loop().execute(link::connect));
+    }
+
+    /** Closes the request link to a node that was removed or has a new address. */
+    void disconnect(NodeId node) {
+        RequestLink link = requestLinks.remove(node);
+        if (link != null) {
+            link.loop().execute(() -> link.close("it is no longer a member at that address"));
+        }
+    }
+
+    /** Opens the missing links to these peers, and closes the one-way links to all others. */
+    void update(List<Peer> peers) {
+        peers.forEach(this::openRequestLink);
+        loops.forEach(loop -> loop.loop().execute(() -> loop.update(peers)));
+    }
+
+    /** Opens the request link to a peer, unless it exists. */
+    void openRequestLink(Peer peer) {
+        requestLinks.computeIfAbsent(peer.node(), fresh -> dial(peer));
+    }
+
+    private RequestLink dial(Peer peer) {
+        RequestLink link = new RequestLink(context, loops.get(0).loop(), peer, node -> owner.onLinkSilent(this, node));
+        link.loop().execute(link::connect);
+        return link;
+    }
+
+    /**
+     * Closes and reconnects the one-way links to a node that has stopped responding. They cannot detect that condition
+     * themselves, because unlike a request link they expect no responses.
+     */
+    void dropOneWayLinks(NodeId node) {
+        loops.forEach(loop -> loop.loop().execute(() -> loop.drop(node, "the peer is not responding")));
+    }
+
+    /** Completes when every loop has run the tasks that were submitted before this call. */
+    CompletableFuture<Void> settled() {
+        return CompletableFuture.allOf(loops.stream()
+                .map(loop -> CompletableFuture.runAsync(() -> {}, loop.loop()))
+                .toArray(CompletableFuture<?>[]::new));
+    }
+
+    @Override
+    public CompletionStage<byte[]> request(NodeId to, String subject, byte[] body, Duration timeout) {
+        RequestLink link = requestLinks.get(to);
+        if (link == null) {
+            return CompletableFuture.failedFuture(
+                    new PeerException(PeerException.Kind.UNREACHABLE, "node " + to + " is not a member"));
+        }
+        if (Frames.FIXED + Frames.subject(subject).length() + body.length > context.limits.frameBytes()) {
+            return CompletableFuture.failedFuture(new PeerException(
+                    PeerException.Kind.UNREACHABLE, "a request of " + body.length + " bytes is too long to be sent"));
+        }
+        return link.submit(subject, body, timeout);
+    }
+
+    @Override
+    public EventExecutor loop() {
+        return ownLoop.get().loop();
+    }
+
+    @Override
+    public boolean send(NodeId to, String subject, ByteBuf body) {
+        EventLoopPeerLinks own = ownLoop.get();
+        if (own.loop().inEventLoop()) {
+            return send(own, to, subject, body);
+        }
+        if (!writable(to)) {
+            body.release();
+            context.meters.messageDropped(TransportMeters.Reason.NO_LINK);
+            return false;
+        }
+        own.loop().execute(() -> send(own, to, subject, body));
+        return true;
+    }
+
+    private boolean send(EventLoopPeerLinks from, NodeId to, String subject, ByteBuf body) {
+        OneWayLink link = from.to(to);
+        if (link == null || Frames.FIXED + subject.length() + body.readableBytes() > context.limits.frameBytes()) {
+            body.release();
+            context.meters.messageDropped(
+                    link == null ? TransportMeters.Reason.NO_LINK : TransportMeters.Reason.QUEUE_FULL);
+            return false;
+        }
+        return link.send(subject, body);
+    }
+
+    @Override
+    public void flush(NodeId to) {
+        EventLoopPeerLinks own = ownLoop.get();
+        OneWayLink link = own.loop().inEventLoop() ? own.to(to) : null;
+        if (link != null) {
+            link.flush();
+        }
+    }
+
+    @Override
+    public boolean writable(NodeId to) {
+        OneWayLink link = ownLoop.get().to(to);
+        return link != null && link.writable();
+    }
+
+    @Override
+    public void onWritable(NodeId to, Runnable task) {
+        EventLoopPeerLinks own = ownLoop.get();
+        if (!own.loop().inEventLoop()) {
+            own.loop().execute(() -> onWritable(to, task));
+            return;
+        }
+        OneWayLink link = own.to(to);
+        if (link == null) {
+            own.loop().execute(task);
+        } else {
+            link.onWritable(task);
+        }
+    }
+
+    private EventLoopPeerLinks loopOfThisThread() {
+        for (EventLoopPeerLinks links : loops) {
+            if (links.loop().inEventLoop()) {
+                return links;
+            }
+        }
+        return loops.get(0);
+    }
+
+    // The remaining methods delegate to the transport, because both planes share their state.
+
+    @Override
+    public PeerTransport control() {
+        return owner.control();
+    }
+
+    @Override
+    public NodeId self() {
+        return owner.self();
+    }
+
+    @Override
+    public void handle(String subject, BiFunction<NodeId, byte[], CompletionStage<byte[]>> handler) {
+        owner.handle(subject, handler);
+    }
+
+    @Override
+    public void onMessage(String subject, BiConsumer<NodeId, ByteBuf> handler) {
+        owner.onMessage(subject, handler);
+    }
+
+    @Override
+    public boolean hasInboundLink(NodeId from) {
+        return owner.hasInboundLink(from);
+    }
+
+    @Override
+    public void addresses(Map<NodeId, NodeAddress> addressBook) {
+        owner.addresses(addressBook);
+    }
+
+    @Override
+    public long lastHeard(NodeId node) {
+        return owner.lastHeard(node);
+    }
+
+    @Override
+    public @Nullable String trustProblem() {
+        return owner.trustProblem();
+    }
+
+    @Override
+    public boolean hasExited(NodeId node) {
+        return owner.hasExited(node);
+    }
+
+    @Override
+    public Subscription onRefused(Consumer<NodeId> listener) {
+        return owner.onRefused(listener);
+    }
+}

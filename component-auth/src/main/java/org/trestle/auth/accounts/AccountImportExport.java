@@ -1,0 +1,174 @@
+package org.trestle.auth.accounts;
+
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.IntSupplier;
+import org.jspecify.annotations.Nullable;
+import org.trestle.auth.ErrorCategory;
+import org.trestle.auth.prep.CredentialNormalizer;
+import org.trestle.auth.scram.KeyDerivation;
+import org.trestle.auth.scram.ScramKey;
+import org.trestle.auth.scram.ScramKeys;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Tables;
+
+/** Creates accounts in batches from the credentials of another server, and reads credentials for an export. Thread-safe. */
+public final class AccountImportExport {
+
+    /** The maximum number of accounts in one call of {@link #create}, which writes them in one log entry. */
+    public static final int MAX_BATCH_ACCOUNTS = 200;
+
+    private static final int MAX_ATTEMPTS = 3;
+
+    /**
+     * An account to create. With neither a password nor keys, the account cannot log in until it is given a password or
+     * is linked to a directory entry.
+     *
+     * @param password the password in plain text, or null; it takes precedence over {@code keys}
+     * @param keys at most one key for each hash function, in any order
+     */
+    public record Entry(String jid, @Nullable String password, List<ScramKey> keys) {
+        @Override
+        public String toString() {
+            return "Entry[" + jid + "]";
+        }
+    }
+
+    /** What happened to an entry. An account that exists is left unchanged. */
+    public enum Outcome {
+        CREATED,
+        EXISTS,
+        REFUSED
+    }
+
+    /**
+     * The result for one entry.
+     *
+     * @param jid the normalised bare JID, or the entry's text if that is invalid
+     * @param reason why the entry was refused, or an empty string
+     */
+    public record Result(String jid, Outcome outcome, String reason) {}
+
+    /** An entry after validation. {@code keys} is null unless the account is to be written. */
+    private record Checked(Result result, @Nullable ScramKeys keys) {}
+
+    private final Tables tables;
+    private final DeletedAccountTombstones deletedNames;
+    private final KeyDerivation derivation;
+    private final ServedDomains domains;
+    private final IntSupplier featureLevel;
+
+    AccountImportExport(
+            Tables tables,
+            DeletedAccountTombstones deletedNames,
+            KeyDerivation derivation,
+            ServedDomains domains,
+            IntSupplier featureLevel) {
+        this.tables = tables;
+        this.deletedNames = deletedNames;
+        this.derivation = derivation;
+        this.domains = domains;
+        this.featureLevel = featureLevel;
+    }
+
+    /** Returns what {@link #create} would do with an entry, and changes nothing. */
+    public Result preview(Entry entry) {
+        return check(entry, false).result();
+    }
+
+    /**
+     * Creates the accounts that do not exist, and completes with one result per entry, in order. Keys are derived from
+     * passwords before this method returns, so the caller must not be an event loop.
+     */
+    public CompletionStage<List<Result>> create(List<Entry> entries) {
+        if (entries.size() > MAX_BATCH_ACCOUNTS) {
+            throw new IllegalArgumentException("a batch has at most " + MAX_BATCH_ACCOUNTS + " accounts");
+        }
+        return write(entries.parallelStream().map(entry -> check(entry, true)).toList(), 1);
+    }
+
+    /** Returns an account's keys, even if it is disabled. The list is empty if it has no local password or does not exist. */
+    public List<ScramKey> keys(String jid) {
+        Row row = tables.get(ReplicatedAccountStore.TABLE, jid);
+        return row == null ? List.of() : AccountRow.decode(row).keys().all();
+    }
+
+    private Checked check(Entry entry, boolean derive) {
+        String jid = entry.jid();
+        try {
+            jid = CredentialNormalizer.bareJid(jid);
+            if (tables.get(ReplicatedAccountStore.TABLE, domains.checked(jid)) != null) {
+                return new Checked(new Result(jid, Outcome.EXISTS, ""), null);
+            }
+            Result created = new Result(jid, Outcome.CREATED, "");
+            if (entry.password() != null) {
+                String password = CredentialNormalizer.password(entry.password());
+                return new Checked(created, derive ? derivation.derive(password) : null);
+            }
+            ScramKeys keys = ScramKeys.from(entry.keys());
+            if (!keys.isComplete() && featureLevel.getAsInt() < Cluster.RESOURCE_LIMITS) {
+                throw new IllegalArgumentException(
+                        "a member of the cluster is too old for accounts that lack some SCRAM"
+                                + " keys; upgrade all nodes first");
+            }
+            return new Checked(created, keys);
+        } catch (IllegalArgumentException invalid) {
+            return new Checked(new Result(jid, Outcome.REFUSED, String.valueOf(invalid.getMessage())), null);
+        }
+    }
+
+    private CompletionStage<List<Result>> write(List<Checked> batch, int attempt) {
+        List<String> names = batch.stream()
+                .filter(each -> each.keys() != null)
+                .map(each -> each.result().jid())
+                .distinct()
+                .toList();
+        return deletedNames.prepare(names).thenCompose(clean -> {
+            Change.Builder builder = Change.of();
+            Set<String> added = new HashSet<>();
+            List<Result> results = new ArrayList<>();
+            for (Checked each : batch) {
+                String jid = each.result().jid();
+                if (each.keys() == null) {
+                    results.add(each.result());
+                } else if (tables.get(ReplicatedAccountStore.TABLE, jid) != null || !added.add(jid)) {
+                    results.add(new Result(jid, Outcome.EXISTS, ""));
+                } else {
+                    add(builder, jid, each.keys());
+                    results.add(each.result());
+                }
+            }
+            if (added.isEmpty()) {
+                return CompletableFuture.completedFuture(results);
+            }
+            return tables.commit(builder.build()).thenCompose(outcome -> {
+                if (outcome.applied()) {
+                    return CompletableFuture.completedFuture(results);
+                }
+                return attempt < MAX_ATTEMPTS
+                        ? write(batch, attempt + 1)
+                        : ReplicatedAccountStore.failed(
+                                ErrorCategory.BUSY,
+                                "account " + outcome.conflict() + " is being changed concurrently; try again");
+            });
+        });
+    }
+
+    /** Adds an account, and deletes the rows that a former account of this name has left behind. */
+    private void add(Change.Builder change, String jid, ScramKeys keys) {
+        change.put(ReplicatedAccountStore.TABLE, jid, new AccountRow(false, keys).encode(), Change.ABSENT);
+        DeletedAccountTombstones.requireClean(change, jid);
+        for (Row leftover : new AccountData(tables).of(jid)) {
+            if (!leftover.table().equals(AlternatePasswordKeys.TABLE)) {
+                change.delete(leftover.table(), leftover.key());
+            }
+        }
+        AlternatePasswordKeys.write(change, jid, keys, tables);
+    }
+}

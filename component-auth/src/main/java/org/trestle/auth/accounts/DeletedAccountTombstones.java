@@ -1,0 +1,211 @@
+package org.trestle.auth.accounts;
+
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Iterator;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.FailureCauses;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.StateFullException;
+import org.trestle.cluster.api.Tables;
+
+/**
+ * Prevents a new account or call bridge from inheriting the grants of a deleted one with the same name. Grants are the
+ * rights that are stored outside the account's own rows, such as room affiliations and subscriptions in other users'
+ * rosters.
+ *
+ * <p>A deletion writes a tombstone in the same log entry. Any node can then remove the grants and the tombstone.
+ * Creating a name first finishes this cleanup, and then commits only if there is no tombstone, so no race or node
+ * failure can let old grants survive. The key of a tombstone is a bare JID, or the name of a call bridge. Thread-safe.
+ */
+public final class DeletedAccountTombstones {
+    public static final String TABLE = ".deleted-names";
+
+    /** The table of completed data migrations. */
+    public static final String MIGRATIONS = ".migrations";
+
+    /**
+     * The key of a marker row in {@link #MIGRATIONS}. If the row exists, every deleted name that still has grants (such
+     * as room affiliations) has a tombstone. Earlier releases wrote no tombstones. While the row is missing, any name
+     * may therefore have leftover grants, and they are removed whenever an account or call bridge is created.
+     */
+    public static final String TRACKED = "deleted-names";
+
+    private static final String DOMAINS = "domains";
+    private static final String CALL_BRIDGES = "callbridges";
+    private static final int MAX_BATCH_NAMES = 200;
+
+    /**
+     * Removes one kind of grant (a right such as a room affiliation) that deleted accounts have left behind. It runs on
+     * the executor of {@link DeletedAccountTombstones}, and several nodes may run it at the same time.
+     */
+    @FunctionalInterface
+    public interface Cleaner {
+        /**
+         * Removes the rights, such as room affiliations, that were granted to deleted accounts and call bridges.
+         *
+         * @param names the deleted accounts and call bridges
+         * @param deleted tests whether a bare JID belongs to one of them and has not been created again
+         */
+        CompletionStage<Void> clean(Collection<String> names, Predicate<String> deleted);
+    }
+
+    private final Tables tables;
+    private final Executor executor;
+    private final List<Cleaner> cleaners;
+
+    /**
+     * Creates an instance without any {@link Cleaner}, for tables in which a deleted account leaves no rights behind.
+     */
+    public DeletedAccountTombstones(Tables tables) {
+        this(tables, Runnable::run, List.of());
+    }
+
+    public DeletedAccountTombstones(Tables tables, Executor executor, List<Cleaner> cleaners) {
+        this.tables = tables;
+        this.executor = executor;
+        this.cleaners = List.copyOf(cleaners);
+    }
+
+    /** Returns the write that marks a name as deleted. */
+    public static Change.Op tombstone(String name) {
+        return new Change.Op(TABLE, name, new byte[0], false, Change.ANY);
+    }
+
+    /** Commits the deletion of these names together with their tombstones. */
+    public static CompletionStage<Tables.Outcome> commitDeletion(
+            Tables tables, Change deletion, Collection<String> names) {
+        List<Change.Op> ops = new ArrayList<>(deletion.ops());
+        names.forEach(name -> ops.add(tombstone(name)));
+        return tables.commit(new Change(ops)).exceptionallyCompose(failure -> {
+            if (!(FailureCauses.cause(failure) instanceof StateFullException)) {
+                return CompletableFuture.failedFuture(failure);
+            }
+            // The replicated state has no room for the tombstones, but the deletion must still succeed. Commit it
+            // without them and delete the TRACKED marker, which causes all rooms to be searched for rights that deleted
+            // accounts have left behind.
+            List<Change.Op> untracked = new ArrayList<>(deletion.ops());
+            untracked.add(new Change.Op(MIGRATIONS, TRACKED, new byte[0], true, Change.ANY));
+            return tables.commit(new Change(untracked));
+        });
+    }
+
+    /** Makes a change that creates this name fail if the name has a tombstone. Call {@link #prepare} first. */
+    public static Change.Builder requireClean(Change.Builder creation, String name) {
+        return creation.delete(TABLE, name, Change.ABSENT);
+    }
+
+    /**
+     * Prepares the creation of accounts or call bridges with these names. Completes when all rights that former holders
+     * of the names left behind, such as room affiliations, have been removed.
+     */
+    public CompletionStage<Void> prepare(Collection<String> names) {
+        boolean tracked = isTracked();
+        List<String> dirty = names.stream()
+                .filter(name -> tables.get(TABLE, name) != null || !(tracked || cleaners.isEmpty() || exists(name)))
+                .toList();
+        return dirty.isEmpty() ? CompletableFuture.completedFuture(null) : clean(dirty, !tracked);
+    }
+
+    /**
+     * Returns whether the marker row {@link #TRACKED} exists, which guarantees that every deleted name with leftover
+     * rights has a tombstone.
+     */
+    public boolean isTracked() {
+        return tables.get(MIGRATIONS, TRACKED) != null;
+    }
+
+    /**
+     * Removes the leftover rights, such as room affiliations, of all deleted accounts and call bridges, until no
+     * tombstone is left.
+     */
+    public CompletionStage<Void> cleanAll() {
+        List<String> batch = new ArrayList<>();
+        Iterator<Row> rows = tables.image().rows(TABLE);
+        while (rows.hasNext() && batch.size() < MAX_BATCH_NAMES) {
+            batch.add(rows.next().key());
+        }
+        return batch.isEmpty()
+                ? CompletableFuture.completedFuture(null)
+                : clean(batch, false).thenComposeAsync(done -> cleanAll(), executor);
+    }
+
+    private CompletionStage<Void> clean(List<String> names, boolean untracked) {
+        List<Row> tombstones = new ArrayList<>();
+        for (String name : names) {
+            Row tombstone = tables.get(TABLE, name);
+            if (tombstone != null) {
+                tombstones.add(tombstone);
+            }
+        }
+        Set<String> batch = Set.copyOf(names);
+        Predicate<String> deleted = jid -> {
+            String name = batch.contains(jid) ? jid : callBridgeOf(jid, batch::contains);
+            return name != null && (tables.get(TABLE, name) != null || (untracked && !exists(name)));
+        };
+        // Each node ends the sessions of a deleted account when it applies the deletion. Wait until all nodes have done
+        // so and the last writes of those sessions are applied, so that the cleanup finds every right that the account
+        // has acquired.
+        CompletionStage<Void> steps = tables.awaitAppliedEverywhere().thenCompose(applied -> tables.barrier());
+        for (Cleaner cleaner : cleaners) {
+            steps = steps.thenComposeAsync(done -> cleaner.clean(names, deleted), executor);
+        }
+        return steps.thenCompose(done -> remove(tombstones));
+    }
+
+    /** Removes the tombstones that have not been removed or written again since they were read. */
+    private CompletionStage<Void> remove(List<Row> tombstones) {
+        List<Row> unchanged = tombstones.stream()
+                .filter(row -> {
+                    Row now = tables.get(TABLE, row.key());
+                    return now != null && now.version() == row.version();
+                })
+                .toList();
+        if (unchanged.isEmpty()) {
+            return CompletableFuture.completedFuture(null);
+        }
+        Change.Builder change = Change.of();
+        unchanged.forEach(row -> change.delete(TABLE, row.key(), row.version()));
+        return tables.commit(change.build()).thenCompose(outcome -> remove(unchanged));
+    }
+
+    private boolean exists(String name) {
+        return tables.get(name.contains("@") ? ReplicatedAccountStore.TABLE : CALL_BRIDGES, name) != null;
+    }
+
+    /**
+     * Returns the call bridge among {@code candidates} that owns a JID, or null. A call bridge {@code cb1} owns every
+     * JID at {@code cb1.<domain>}, unless the server itself serves that domain.
+     */
+    private @Nullable String callBridgeOf(String jid, Predicate<String> candidates) {
+        String domain = jid.substring(jid.indexOf('@') + 1);
+        int dot = domain.indexOf('.');
+        return dot > 0
+                        && candidates.test(domain.substring(0, dot))
+                        && tables.get(DOMAINS, domain) == null
+                        && tables.get(ReplicatedAccountStore.TABLE, jid) == null
+                ? domain.substring(0, dot)
+                : null;
+    }
+
+    /**
+     * Returns whether a bare JID is in a domain of this server but belongs to no account, call bridge or anonymous
+     * user.
+     */
+    public boolean isOrphaned(String jid) {
+        int at = jid.indexOf('@');
+        String domain = jid.substring(at + 1);
+        if (tables.get(DOMAINS, domain) != null) {
+            return at > 0 && !exists(jid) && !AnonymousUsernames.matchesFormat(jid.substring(0, at));
+        }
+        return tables.get(DOMAINS, domain.substring(domain.indexOf('.') + 1)) != null
+                && callBridgeOf(jid, name -> !exists(name)) != null;
+    }
+}

@@ -1,0 +1,454 @@
+package org.trestle.auth.accounts;
+
+import java.time.Instant;
+import java.time.InstantSource;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.function.Consumer;
+import java.util.function.IntSupplier;
+import java.util.function.Predicate;
+import java.util.function.UnaryOperator;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.auth.ErrorCategory;
+import org.trestle.auth.fast.FastTokenStore;
+import org.trestle.auth.prep.CredentialNormalizer;
+import org.trestle.auth.scram.Credentials;
+import org.trestle.auth.scram.KeyDerivation;
+import org.trestle.auth.scram.ScramHash;
+import org.trestle.auth.scram.ScramKey;
+import org.trestle.auth.scram.ScramKeys;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.FailureCauses;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.StateFullException;
+import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.Resource;
+
+/** Stores accounts in the replicated table {@code users}, which maps a bare JID to an {@link AccountRow}. */
+public final class ReplicatedAccountStore implements Accounts, Credentials {
+
+    static final String TABLE = "users";
+
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicatedAccountStore.class);
+
+    private final Tables tables;
+    private final KeyDerivation derivation;
+    private final AccountData accountData;
+    private final InstantSource clock;
+    private final ServedDomains domains;
+    private final DeletedAccountTombstones deletedNames;
+    private final MissingScramKeyCounts missingKeys;
+    private final FastTokenStore tokens;
+    private final ExternalAccountStore external;
+
+    public ReplicatedAccountStore(Tables tables, KeyDerivation derivation) {
+        this(tables, derivation, InstantSource.system());
+    }
+
+    /** Allows accounts in any domain. {@code clock} determines when guests expire. */
+    public ReplicatedAccountStore(Tables tables, KeyDerivation derivation, InstantSource clock) {
+        this(tables, derivation, clock, ServedDomains.ANY);
+    }
+
+    /** @param domains the domains in which accounts may be added */
+    public ReplicatedAccountStore(Tables tables, KeyDerivation derivation, InstantSource clock, ServedDomains domains) {
+        this(tables, derivation, clock, domains, new DeletedAccountTombstones(tables));
+    }
+
+    /**
+     * {@code deletedNames} removes the leftover rights of a deleted account, such as room affiliations, before its name
+     * is used again.
+     */
+    public ReplicatedAccountStore(
+            Tables tables,
+            KeyDerivation derivation,
+            InstantSource clock,
+            ServedDomains domains,
+            DeletedAccountTombstones deletedNames) {
+        this.deletedNames = deletedNames;
+        this.tables = tables;
+        this.clock = clock;
+        this.domains = domains;
+        this.derivation = derivation;
+        this.accountData = new AccountData(tables);
+        this.external = new ExternalAccountStore(tables);
+        this.missingKeys = new MissingScramKeyCounts(tables);
+        this.tokens = new FastTokenStore(tables, this, this::isTemporary, clock);
+    }
+
+    @Override
+    public CompletionStage<Account> add(String jid, String password, boolean admin) {
+        return add(jid, password, admin, AccountStatus.DEFAULT);
+    }
+
+    @Override
+    public CompletionStage<Account> addGuest(String jid, String password, Instant expiry) {
+        // Admit guests at the lowest priority. Anybody who knows a call ID can obtain guest accounts, so they must not
+        // use up the space for the accounts that operators add.
+        if (!tables.admits(Resource.STATE_ACCOUNTS, Priority.UNAUTHENTICATED)) {
+            return CompletableFuture.failedFuture(new StateFullException(
+                    "the server has no memory left for guests; try again when some of them have expired"));
+        }
+        return expiry.isAfter(clock.instant())
+                ? add(jid, password, false, AccountStatus.guest(expiry))
+                : failed("the expiry of a guest is in the past: " + expiry);
+    }
+
+    private CompletionStage<Account> add(String jid, String password, boolean admin, AccountStatus accountStatus) {
+        String key;
+        String prepared;
+        try {
+            key = domains.checked(CredentialNormalizer.bareJid(jid));
+            prepared = CredentialNormalizer.password(password);
+        } catch (IllegalArgumentException notValid) {
+            return failed(String.valueOf(notValid.getMessage()));
+        }
+        if (exists(key)) {
+            return failed(ErrorCategory.CONFLICT, existsAlready(key));
+        }
+        return derived(prepared)
+                .thenCompose(keys -> deletedNames
+                        .prepare(List.of(key))
+                        .thenCompose(clean -> accountData.deleteExcess(key))
+                        .thenCompose(leftovers ->
+                                tables.commit(added(key, new AccountRow(admin, keys), accountStatus, leftovers))))
+                .thenCompose(outcome -> outcome.applied()
+                        ? awaitAppliedEverywhere(new Account(key, admin, accountStatus))
+                        : failed(ErrorCategory.CONFLICT, existsAlready(key)));
+    }
+
+    /**
+     * Builds the change that adds an account. It also deletes leftover rows of a former account with the same name, so
+     * that the new account does not inherit them.
+     */
+    private Change added(String key, AccountRow account, AccountStatus accountStatus, List<Row> leftovers) {
+        Change.Builder change = Change.of().put(TABLE, key, account.encode(), Change.ABSENT);
+        DeletedAccountTombstones.requireClean(change, key);
+        AlternatePasswordKeys.write(change, key, account.keys(), tables);
+        boolean ordinary = accountStatus.equals(AccountStatus.DEFAULT);
+        for (Row owned : leftovers) {
+            if (!owned.table().equals(AlternatePasswordKeys.TABLE)
+                    && (ordinary || !owned.table().equals(AccountStatus.TABLE))) {
+                change.delete(owned.table(), owned.key());
+            }
+        }
+        if (!ordinary) {
+            change.put(AccountStatus.TABLE, key, accountStatus.encode());
+        }
+        return change.build();
+    }
+
+    @Override
+    public CompletionStage<Void> passwd(String jid, String password) {
+        return withRow(jid, row -> {
+            if (external.activeLink(row.key()) != null) {
+                return failed(
+                        ErrorCategory.CONFLICT,
+                        "the LDAP directory manages the password of " + row.key() + "; change it there");
+            }
+            boolean admin = AccountRow.decode(row).admin();
+            return keys(derivation, password)
+                    .thenCompose(keys -> replace(
+                            row,
+                            new AccountRow(admin, keys),
+                            FastTokenStore.revokeAll(external.unlink(Change.of(), row.key()), tables, row.key())));
+        });
+    }
+
+    @Override
+    public CompletionStage<Void> admin(String jid, boolean admin) {
+        return withRow(jid, row -> replace(row, new AccountRow(admin, keys(row))));
+    }
+
+    @Override
+    public CompletionStage<Void> expireAt(String jid, Instant expiry) {
+        return withRow(
+                jid,
+                row -> updateStatus(
+                        row,
+                        now -> new AccountStatus(
+                                now.disabled(), AccountStatus.guest(expiry).expiry(), now.suspended())));
+    }
+
+    @Override
+    public CompletionStage<Void> enable(String jid, boolean enabled) {
+        return withRow(
+                jid, row -> updateStatus(row, now -> new AccountStatus(!enabled, now.expiry(), now.suspended())));
+    }
+
+    private CompletionStage<Void> updateStatus(Row account, UnaryOperator<AccountStatus> change) {
+        String key = account.key();
+        Row accountStatus = tables.get(AccountStatus.TABLE, key);
+        AccountStatus changed = change.apply(AccountStatus.decode(accountStatus));
+        long expected = accountStatus == null ? Change.ABSENT : accountStatus.version();
+        if (!changed.equals(AccountStatus.DEFAULT)) {
+            Change.Builder write = Change.of().put(AccountStatus.TABLE, key, changed.encode(), expected);
+            return written(key, (changed.disabled() ? FastTokenStore.revokeAll(write, tables, key) : write).build());
+        }
+        return accountStatus == null
+                ? CompletableFuture.completedFuture(null)
+                : written(
+                        key,
+                        Change.of().delete(AccountStatus.TABLE, key, expected).build());
+    }
+
+    @Override
+    public AccountStatus status(String jid) {
+        return AccountStatus.decode(tables.get(AccountStatus.TABLE, jid));
+    }
+
+    @Override
+    public boolean isAdmin(String jid) {
+        Row row = tables.get(TABLE, jid);
+        return row != null && AccountRow.decode(row).admin() && !status(jid).isBlocked(clock.instant());
+    }
+
+    @Override
+    public CompletionStage<Void> del(String jid) {
+        return withRow(
+                jid,
+                row -> accountData.deleteExcess(row.key()).thenCompose(rest -> {
+                    Change.Builder change = Change.of().delete(TABLE, row.key(), row.version());
+                    rest.forEach(owned -> change.delete(owned.table(), owned.key()));
+                    return confirmed(
+                            row.key(),
+                            DeletedAccountTombstones.commitDeletion(tables, change.build(), List.of(row.key())));
+                }));
+    }
+
+    @Override
+    public List<Account> list() {
+        List<Account> accounts = new ArrayList<>();
+        for (Row row : tables.rows(TABLE)) {
+            accounts.add(new Account(row.key(), AccountRow.decode(row).admin(), status(row.key())));
+        }
+        return accounts;
+    }
+
+    @Override
+    public AccountQuery.Page find(AccountQuery query) {
+        return query.run(tables);
+    }
+
+    @Override
+    public int size() {
+        return tables.size(TABLE);
+    }
+
+    @Override
+    public boolean exists(String jid) {
+        return tables.get(TABLE, jid) != null;
+    }
+
+    @Override
+    public @Nullable ScramKeys keys(String jid) {
+        Row row = tables.get(TABLE, jid);
+        return row == null || status(jid).isBlocked(clock.instant()) ? null : keys(row);
+    }
+
+    private ScramKeys keys(Row row) {
+        return AlternatePasswordKeys.with(AccountRow.decode(row).keys(), tables, row.key());
+    }
+
+    @Override
+    public @Nullable BlockedAccount blocked(String jid) {
+        Row row = tables.get(TABLE, jid);
+        AccountStatus accountStatus = status(jid);
+        return row == null || !accountStatus.isBlocked(clock.instant())
+                ? null
+                : new BlockedAccount(
+                        keys(row), accountStatus.isDisabledOrSuspended() ? BlockReason.DISABLED : BlockReason.EXPIRED);
+    }
+
+    @Override
+    public Set<ScramHash> hashes(String domain, @Nullable String jid) {
+        if (external.hasSource(domain)) {
+            // An LDAP bind needs the plaintext password, so in a domain with a directory SCRAM is offered only to a
+            // local account.
+            ExternalAccountStore.AccountState state = jid == null ? null : external.read(jid);
+            boolean isLocal = state != null && state.isLocal();
+            if (!isLocal) {
+                return Set.of();
+            }
+        }
+        return jid == null ? missingKeys.common(domain) : missingKeys.of(jid);
+    }
+
+    @Override
+    public List<String> passwordVersions(String jid) {
+        ExternalAccountStore.Link link = external.activeLink(jid);
+        return link == null || keys(jid) == null
+                ? Credentials.super.passwordVersions(jid)
+                : List.of(link.passwordVersion());
+    }
+
+    @Override
+    public CompletionStage<Void> addKey(String jid, String passwordVersion, ScramKey key) {
+        return withRow(jid, row -> {
+            AccountRow account = AccountRow.decode(row);
+            List<ScramKey> keys = new ArrayList<>(account.keys().all());
+            if (account.keys().of(key.hash()) != null
+                    || keys.stream().noneMatch(each -> each.version().equals(passwordVersion))) {
+                return failed(ErrorCategory.CONFLICT, "the keys of " + jid + " have changed since the login");
+            }
+            keys.add(key);
+            return replace(row, new AccountRow(account.admin(), ScramKeys.from(keys)));
+        });
+    }
+
+    @Override
+    public void addMissingKeys(String jid, String password) {
+        Row row = tables.get(TABLE, jid);
+        if (row == null) {
+            return;
+        }
+        AccountRow account = AccountRow.decode(row);
+        ScramKeys current = keys(row);
+        // The password is checked again, because it may have been changed since the login read the keys.
+        derivation
+                .matches(current, password)
+                .thenCompose(matches -> matches
+                        ? derivation
+                                .complete(current, password)
+                                .thenCompose(keys -> replace(row, new AccountRow(account.admin(), keys)))
+                        : CompletableFuture.<Void>completedFuture(null))
+                .whenComplete((done, failed) -> {
+                    if (failed != null) { // The next login with this password makes another attempt to store the keys.
+                        LOG.debug("cannot yet store the missing keys of {}: {}", jid, failed.getMessage());
+                    }
+                });
+    }
+
+    @Override
+    public CompletionStage<ImportReport> importAll(
+            byte[] file, boolean passwords, Predicate<ImportReport> shouldContinue) {
+        try {
+            return new AccountImport(
+                            tables, deletedNames, derivation, ImportFile.read(file, domains), passwords, shouldContinue)
+                    .run();
+        } catch (AccountException invalidFile) {
+            return CompletableFuture.failedFuture(invalidFile);
+        }
+    }
+
+    @Override
+    public boolean hasExternalSource(String domain) {
+        return external.hasSource(domain);
+    }
+
+    @Override
+    public FastTokenStore tokens() {
+        return tokens;
+    }
+
+    @Override
+    public AccountImportExport transfer(IntSupplier featureLevel) {
+        return new AccountImportExport(tables, deletedNames, derivation, domains, featureLevel);
+    }
+
+    @Override
+    public ImportPreview previewImport(byte[] file, boolean passwords) throws AccountException {
+        return ImportFile.read(file, domains).preview(jid -> tables.get(TABLE, jid) != null, passwords);
+    }
+
+    @Override
+    public Subscription onDeleted(Consumer<String> listener) {
+        return tables.watch(TABLE, (before, after) -> {
+            if (before != null && after == null) {
+                listener.accept(before.key());
+            }
+        });
+    }
+
+    private interface RowWork {
+        CompletionStage<Void> on(Row row);
+    }
+
+    private CompletionStage<Void> withRow(String jid, RowWork work) {
+        String key;
+        try {
+            key = CredentialNormalizer.bareJid(jid);
+        } catch (IllegalArgumentException notValid) {
+            return failed(String.valueOf(notValid.getMessage()));
+        }
+        Row row = tables.get(TABLE, key);
+        if (row == null) {
+            return failed(ErrorCategory.MISSING, "there is no account " + key + "; to see them, type: xmpp user list");
+        }
+        try {
+            return work.on(row);
+        } catch (IllegalStateException unreadable) {
+            return failed(String.valueOf(unreadable.getMessage()));
+        }
+    }
+
+    private CompletionStage<Void> replace(Row row, AccountRow account) {
+        return replace(row, account, Change.of());
+    }
+
+    private CompletionStage<Void> replace(Row row, AccountRow account, Change.Builder change) {
+        change.put(TABLE, row.key(), account.encode(), row.version());
+        return written(
+                row.key(),
+                AlternatePasswordKeys.write(change, row.key(), account.keys(), tables)
+                        .build());
+    }
+
+    private CompletionStage<Void> written(String key, Change change) {
+        return confirmed(key, tables.commit(change));
+    }
+
+    private CompletionStage<Void> confirmed(String key, CompletionStage<Tables.Outcome> commit) {
+        return commit.thenCompose(outcome -> outcome.applied()
+                ? tables.awaitAppliedEverywhere().exceptionally(lost -> null)
+                : failed(
+                        ErrorCategory.BUSY,
+                        "account " + key + " was changed by somebody else at the same moment; try again"));
+    }
+
+    /** Waits until all nodes have the account, because the caller may log in at any node next. */
+    private CompletionStage<Account> awaitAppliedEverywhere(Account added) {
+        return tables.awaitAppliedEverywhere().handle((done, lost) -> added);
+    }
+
+    private CompletionStage<ScramKeys> derived(String prepared) {
+        return derived(derivation, prepared);
+    }
+
+    /** Prepares a password as typed and derives its keys. */
+    static CompletionStage<ScramKeys> keys(KeyDerivation derivation, String password) {
+        try {
+            return derived(derivation, CredentialNormalizer.password(password));
+        } catch (IllegalArgumentException notValid) {
+            return failed(String.valueOf(notValid.getMessage()));
+        }
+    }
+
+    private static CompletionStage<ScramKeys> derived(KeyDerivation derivation, String prepared) {
+        return derivation
+                .keys(prepared)
+                .exceptionallyCompose(failure -> FailureCauses.cause(failure) instanceof RejectedExecutionException
+                        ? failed(ErrorCategory.BUSY, "this node is busy with other passwords; try again in a moment")
+                        : CompletableFuture.failedFuture(failure));
+    }
+
+    private static String existsAlready(String jid) {
+        return "account " + jid + " exists already; to change its password, type: xmpp user passwd " + jid;
+    }
+
+    private static <T> CompletionStage<T> failed(String message) {
+        return failed(ErrorCategory.INVALID, message);
+    }
+
+    static <T> CompletionStage<T> failed(ErrorCategory category, String message) {
+        return CompletableFuture.failedFuture(new AccountException(category, message));
+    }
+}

@@ -1,0 +1,273 @@
+package org.trestle.auth.callbridge;
+
+import java.nio.charset.StandardCharsets;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Locale;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Consumer;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.auth.ErrorCategory;
+import org.trestle.auth.accounts.DeletedAccountTombstones;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.api.UnreadableDataException;
+import org.trestle.cluster.api.VersionedEncoding;
+
+/** Stores call bridges in the replicated table {@code callbridges}, which maps a name to its secret. */
+public final class ReplicatedCallBridgeStore implements CallBridges {
+
+    /**
+     * The maximum number of call bridges in a cluster. It is bounded because a refused handshake is tested against the
+     * secret of every call bridge, to tell the operator whose secret was presented.
+     */
+    public static final int MAX_CALL_BRIDGES = 1000;
+
+    private static final Logger LOG = LoggerFactory.getLogger(ReplicatedCallBridgeStore.class);
+    private static final String TABLE = "callbridges";
+    private static final String GRANTS = "callbridge-grants";
+    private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
+    private static final int NAME_LIMIT = 63;
+    private static final Pattern NAME = Pattern.compile("[a-z0-9]([a-z0-9_-]*[a-z0-9])?");
+    private static final int SHA1_HEX_DIGITS = 40;
+
+    private final Tables tables;
+    private final SecureRandom random;
+    private final DeletedAccountTombstones deletedNames;
+
+    public ReplicatedCallBridgeStore(Tables tables, SecureRandom random) {
+        this(tables, random, new DeletedAccountTombstones(tables));
+    }
+
+    /**
+     * {@code deletedNames} removes the leftover rights of a deleted call bridge, such as room affiliations, before its
+     * name is used again.
+     */
+    public ReplicatedCallBridgeStore(Tables tables, SecureRandom random, DeletedAccountTombstones deletedNames) {
+        this.deletedNames = deletedNames;
+        this.tables = tables;
+        this.random = random;
+    }
+
+    @Override
+    public HandshakeResult check(String name, String streamId, String digestHex) {
+        String requestedName = shortened(name).toLowerCase(Locale.ROOT);
+        byte[] digest = digest(digestHex);
+        CallBridge known = find(requestedName);
+        if (known != null && MessageDigest.isEqual(handshake(streamId, known.secret()), digest)) {
+            return new HandshakeResult.Accepted(known.name());
+        }
+        CallBridge owner = ownerOf(streamId, digest);
+        if (known == null) {
+            return new HandshakeResult.Unknown(requestedName, owner == null ? null : owner.name());
+        }
+        return new HandshakeResult.WrongSecret(
+                known.name(),
+                known.fingerprint(),
+                owner == null ? null : owner.name(),
+                owner == null ? null : owner.fingerprint());
+    }
+
+    @Override
+    public CompletionStage<CallBridge> add(String name) {
+        return write(name, Secret.random(random), false);
+    }
+
+    @Override
+    public CompletionStage<CallBridge> addSecret(String name, Secret secret) {
+        return write(name, secret, true);
+    }
+
+    @Override
+    public CompletionStage<CallBridge> replaceSecret(String name, Secret secret) {
+        String key = name.toLowerCase(Locale.ROOT);
+        CallBridge stored = find(key);
+        if (stored == null || stored.secret().equals(secret)) {
+            return addSecret(name, secret);
+        }
+        return tables.commit(Change.of().put(TABLE, key, encoded(secret)).build())
+                .thenApply(done -> new CallBridge(key, secret));
+    }
+
+    @Override
+    public CompletionStage<Void> del(String name) {
+        String key = name.toLowerCase(Locale.ROOT);
+        Row row = tables.get(TABLE, key);
+        if (row == null) {
+            return failed(
+                    ErrorCategory.MISSING,
+                    "there is no call bridge named \"" + shortened(name) + "\"; to see them, type: "
+                            + "xmpp callbridge list");
+        }
+        Change change = Change.of()
+                .delete(TABLE, key, row.version())
+                .delete(GRANTS, key)
+                .build();
+        return DeletedAccountTombstones.commitDeletion(tables, change, List.of(key))
+                .thenCompose(outcome -> outcome.applied()
+                        ? CompletableFuture.<Void>completedFuture(null)
+                        : failed(
+                                ErrorCategory.BUSY,
+                                "call bridge " + key + " was changed by somebody else at the same moment; look with: "
+                                        + "xmpp callbridge list"));
+    }
+
+    @Override
+    public CompletionStage<Void> grant(String name, boolean granted) {
+        String key = name.toLowerCase(Locale.ROOT);
+        if (tables.get(TABLE, key) == null) {
+            return failed(
+                    ErrorCategory.MISSING,
+                    "there is no call bridge named \"" + shortened(name) + "\"; to see them, type: "
+                            + "xmpp callbridge list");
+        }
+        Change.Builder change = Change.of();
+        return tables.commit((granted ? change.put(GRANTS, key, FORMAT.write(out -> {})) : change.delete(GRANTS, key))
+                        .build())
+                .thenApply(done -> null);
+    }
+
+    @Override
+    public boolean isGranted(String name) {
+        return tables.get(GRANTS, name) != null && tables.get(TABLE, name) != null;
+    }
+
+    @Override
+    public List<CallBridge> list() {
+        List<CallBridge> bridges = new ArrayList<>();
+        for (Row row : tables.rows(TABLE)) {
+            Secret secret = secret(row);
+            if (secret != null) {
+                bridges.add(new CallBridge(row.key(), secret));
+            }
+        }
+        return bridges;
+    }
+
+    @Override
+    public @Nullable CallBridge find(String name) {
+        String key = name.toLowerCase(Locale.ROOT);
+        Row row = tables.get(TABLE, key);
+        Secret secret = row == null ? null : secret(row);
+        return secret == null ? null : new CallBridge(key, secret);
+    }
+
+    @Override
+    public Subscription onRevoked(Consumer<String> listener) {
+        return tables.watch(TABLE, (before, after) -> {
+            if (before != null && (after == null || !MessageDigest.isEqual(before.value(), after.value()))) {
+                listener.accept(before.key());
+            }
+        });
+    }
+
+    private CompletionStage<CallBridge> write(String name, Secret secret, boolean sameIsFine) {
+        String key = name.toLowerCase(Locale.ROOT);
+        if (key.length() > NAME_LIMIT || !NAME.matcher(key).matches()) {
+            return failed(invalidNameMessage(name));
+        }
+        if (tables.rows(TABLE).size() >= MAX_CALL_BRIDGES && tables.get(TABLE, key) == null) {
+            return failed(
+                    ErrorCategory.CONFLICT,
+                    "there are " + MAX_CALL_BRIDGES + " call bridges, which is the limit; delete one first");
+        }
+        Change change = DeletedAccountTombstones.requireClean(
+                        Change.of().put(TABLE, key, encoded(secret), Change.ABSENT), key)
+                .build();
+        return deletedNames
+                .prepare(List.of(key))
+                .thenCompose(clean -> tables.commit(change))
+                .thenCompose(outcome -> outcome.applied()
+                        ? CompletableFuture.completedFuture(new CallBridge(key, secret))
+                        : alreadyThere(key, secret, sameIsFine));
+    }
+
+    private CompletionStage<CallBridge> alreadyThere(String key, Secret secret, boolean sameIsFine) {
+        CallBridge existing = find(key);
+        if (existing != null && sameIsFine && existing.secret().equals(secret)) {
+            return CompletableFuture.completedFuture(existing);
+        }
+        return failed(
+                ErrorCategory.CONFLICT,
+                "call bridge " + key + " exists already"
+                        + (sameIsFine ? " with another secret" : ", on all nodes")
+                        + "; to replace it, type: xmpp callbridge del " + key);
+    }
+
+    private @Nullable CallBridge ownerOf(String streamId, byte[] digest) {
+        CallBridge owner = null;
+        for (CallBridge bridge : list()) { // Test all secrets, so that timing does not reveal which one matched.
+            if (MessageDigest.isEqual(handshake(streamId, bridge.secret()), digest)) {
+                owner = bridge;
+            }
+        }
+        return owner;
+    }
+
+    private static String invalidNameMessage(String name) {
+        int dot = name.indexOf('.');
+        if (dot > 0) {
+            return "a call bridge's name has no domain part: \"" + shortened(name.substring(0, dot)) + "\", not \""
+                    + shortened(name) + "\"";
+        }
+        return "\"" + shortened(name) + "\" cannot be a call bridge's name: use 1 to " + NAME_LIMIT
+                + " letters, digits, hyphens and underscores, with a letter or digit at both ends";
+    }
+
+    private static byte[] encoded(Secret secret) {
+        return FORMAT.write(out -> out.write(secret.reveal().getBytes(StandardCharsets.UTF_8)));
+    }
+
+    private static @Nullable Secret secret(Row row) {
+        try {
+            return FORMAT.read(row.value(), in -> Secret.of(new String(in.readAllBytes(), StandardCharsets.UTF_8)));
+        } catch (UnreadableDataException unreadable) {
+            LOG.warn(
+                    "{}{}",
+                    unreadable.about("call bridge " + row.key()),
+                    unreadable.isNewer() ? "" : "; delete the call bridge and add it again");
+            return null;
+        }
+    }
+
+    private static byte[] handshake(String streamId, Secret secret) {
+        try {
+            return MessageDigest.getInstance("SHA-1")
+                    .digest((streamId + secret.reveal()).getBytes(StandardCharsets.UTF_8));
+        } catch (NoSuchAlgorithmException missing) {
+            throw new IllegalStateException("this Java runtime lacks SHA-1", missing);
+        }
+    }
+
+    /** Parses a digest. Returns an empty array, which matches no digest, unless the text has 40 hexadecimal digits. */
+    private static byte[] digest(String hex) {
+        String text = hex.strip();
+        if (text.length() != SHA1_HEX_DIGITS || !text.chars().allMatch(HexFormat::isHexDigit)) {
+            return new byte[0];
+        }
+        return HexFormat.of().parseHex(text);
+    }
+
+    private static String shortened(String text) {
+        String visible = text.length() <= NAME_LIMIT ? text : text.substring(0, NAME_LIMIT) + "...";
+        return visible.replaceAll("\\p{C}", "?");
+    }
+
+    private static <T> CompletionStage<T> failed(String message) {
+        return failed(ErrorCategory.INVALID, message);
+    }
+
+    private static <T> CompletionStage<T> failed(ErrorCategory category, String message) {
+        return CompletableFuture.failedFuture(new CallBridgeException(category, message));
+    }
+}

@@ -1,0 +1,244 @@
+package org.trestle.node;
+
+import io.micrometer.core.instrument.Gauge;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLException;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.ClusterStatus;
+import org.trestle.edge.protocol.AdvertisedEdgeConfig;
+import org.trestle.edge.protocol.EdgePolicy;
+import org.trestle.net.port.DetectionLimits;
+import org.trestle.net.port.PortService;
+import org.trestle.node.acme.TlsAlpnChallengeService;
+import org.trestle.node.config.HostName;
+import org.trestle.node.config.NodeConfig;
+import org.trestle.node.console.Capability;
+import org.trestle.node.dns.DnsResolver;
+import org.trestle.node.edge.EdgeCredentials;
+import org.trestle.node.edge.EdgeStore;
+import org.trestle.node.edge.PublishedName;
+import org.trestle.node.edge.admin.EdgeCapability;
+import org.trestle.node.edge.admin.EdgeCommands;
+import org.trestle.node.edge.admin.EdgeControl;
+import org.trestle.node.edge.admin.EdgeController;
+import org.trestle.node.edge.admin.EdgeDiagnostics;
+import org.trestle.node.edge.link.EdgeLinks;
+import org.trestle.node.edge.link.LinkState;
+import org.trestle.node.edge.serve.EdgeAwareRelays;
+import org.trestle.node.edge.serve.PublishedCertificates;
+import org.trestle.node.edge.serve.TunnelledClientDispatcher;
+import org.trestle.node.federation.FederationPortService;
+import org.trestle.node.pki.IdentityLoader;
+import org.trestle.node.pki.NodeCertificates;
+import org.trestle.node.settings.LocalNodeSettingsManager;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.spaces.JoinLinks;
+import org.trestle.node.turn.TurnTables;
+import org.trestle.node.turn.external.ExternalTurnServerStore;
+import org.trestle.node.turn.external.OfferedRelays;
+import org.trestle.node.web.PublicHttpServers;
+import org.trestle.node.web.WebService;
+import org.trestle.node.xmpp.XmppPortService;
+import org.trestle.xmpp.feature.ExternalServices;
+
+/** Builds the components with which a node connects to the edge proxies in the DMZ. */
+final class EdgeProxyWiring {
+    private static final int DEFAULT_HTTPS_PORT = 443;
+
+    final EdgeStore store;
+    final EdgeLinks links;
+    final PublishedCertificates certificates;
+    final EdgeControl control;
+
+    private final NodeRuntime runtime;
+    private final TurnTables turnTables;
+
+    EdgeProxyWiring(
+            NodeConfig config,
+            NodeRuntime runtime,
+            NodeCertificates keys,
+            TurnTables turnTables,
+            LocalNodeSettingsManager changes,
+            ShutdownStack started) {
+        this.runtime = runtime;
+        this.turnTables = turnTables;
+        store = new EdgeStore(runtime.cluster.tables());
+        links = new EdgeLinks(new EdgeLinks.Parts(
+                runtime.cluster,
+                config.node().name(),
+                store,
+                runtime.loops,
+                turnTables::credentials,
+                runtime.timers::now));
+        // Shutdown runs in reverse order, so the links to the edge proxies close after XMPP has stopped. Clients that
+        // connect through an edge can thus be handed over to other nodes like direct clients.
+        started.add("edge links", links);
+        started.add("edge keys", turnTables.onChange(links::refresh));
+        control = new EdgeController(
+                runtime.cluster,
+                links,
+                edge -> EdgeCredentials.forEdge(edge, turnTables.credentials())
+                        .issue(EdgePolicy.PROBE_ACCOUNT, turnTables.lifetime(), runtime.timers.now()));
+        registerMetrics();
+        certificates = new PublishedCertificates(store, keys.keys(), runtime.timers::now);
+        keys.onReload(certificates::reload);
+        started.add("published certificates", store.onChange(() -> changes.submit(certificates::reload)));
+    }
+
+    private void registerMetrics() {
+        for (boolean up : List.of(true, false)) {
+            Gauge.builder(
+                            "edge.tunnels",
+                            links,
+                            all -> all.states().stream()
+                                    .filter(link -> link.up() == up)
+                                    .count())
+                    .tag("state", up ? "up" : "down")
+                    .register(runtime.metrics);
+        }
+        Gauge.builder(
+                        "edge.clients",
+                        links,
+                        all -> all.states().stream()
+                                .mapToInt(LinkState::clients)
+                                .sum())
+                .register(runtime.metrics);
+    }
+
+    private List<String> domains() {
+        return Stream.concat(Stream.ofNullable(runtime.settings.domain()), runtime.settings.domainNames().stream())
+                .distinct()
+                .toList();
+    }
+
+    /**
+     * Returns the host name of each node. For a node without a valid configured host name, this is the name that the
+     * {@code dns expected} command proposes.
+     */
+    private List<String> innerNames() {
+        String domain = runtime.settings.domain();
+        List<String> names = new ArrayList<>();
+        for (ClusterStatus.Peer peer : runtime.cluster.status().peers()) {
+            if (HostName.problem(peer.client().host()) == null) {
+                names.add(peer.client().host());
+            } else if (domain != null) {
+                names.add(HostName.published(peer.name(), domain));
+            }
+        }
+        return names;
+    }
+
+    /**
+     * Returns the source of the TURN servers that are offered to clients and call bridges. The offer depends on whether
+     * the requester is inside the network or connects from outside through an edge proxy.
+     */
+    ExternalServices relays(ExternalServices ofNodes, ExternalTurnServerStore external) {
+        return new EdgeAwareRelays(new EdgeAwareRelays.Parts(
+                new OfferedRelays(ofNodes, external, runtime.timers::now),
+                new OfferedRelays(ExternalServices.NONE, external, runtime.timers::now),
+                links,
+                turnTables::credentials,
+                turnTables::lifetime,
+                runtime.timers::now));
+    }
+
+    /** Returns the HTTPS port of an edge, or of any edge if {@code edge} is null. */
+    private int httpsPort(@Nullable String edge) {
+        return links.states().stream()
+                .filter(link -> edge == null || link.edge().name().equals(edge))
+                .flatMap(link -> Stream.ofNullable(link.profile()))
+                .mapToInt(AdvertisedEdgeConfig::httpsPort)
+                .filter(port -> port != 0)
+                .findFirst()
+                .orElse(DEFAULT_HTTPS_PORT);
+    }
+
+    /**
+     * Returns the URL origin under which the edge proxies publish the web page for joining calls. A published host name
+     * is preferred to an IP address. Returns {@code inside} if there is no edge or no published name.
+     */
+    @Nullable
+    String joinOrigin(@Nullable String inside) {
+        return store.published().stream()
+                .filter(name -> !store.edges().isEmpty())
+                .min(Comparator.comparing(PublishedName::isAddress))
+                .map(name -> JoinLinks.origin(name.name(), httpsPort(null)))
+                .orElse(inside);
+    }
+
+    EdgeCapability commands(IdentityLoader identities, DnsResolver resolver) {
+        return new EdgeCapability(
+                new EdgeCommands.Parts(
+                        runtime.cluster,
+                        store,
+                        control,
+                        certificates,
+                        identities,
+                        this::domains,
+                        resolver::addresses,
+                        runtime.random,
+                        runtime.timers::now),
+                new EdgeDiagnostics(new EdgeDiagnostics.Parts(
+                        control,
+                        certificates,
+                        turnTables::credentials,
+                        this::innerNames,
+                        this::domains,
+                        resolver::addresses,
+                        runtime.timers::now)));
+    }
+
+    private static PortService acmeChallenges(NodeServices services) throws ConsoleException {
+        try {
+            return new TlsAlpnChallengeService(services.challenges);
+        } catch (SSLException unusable) {
+            throw new ConsoleException("cannot initialize TLS for ACME challenges: " + unusable.getMessage(), unusable);
+        }
+    }
+
+    /** Returns the subsystem that connects to the edge proxies and serves the client connections that they tunnel. */
+    Capability tunnels(NodeOptions options, NodeServices services, WebService.Dependencies web)
+            throws ConsoleException {
+        PublicHttpServers http = new PublicHttpServers(web, certificates.keys(), this::httpsPort);
+        DetectionLimits defaults = DetectionLimits.DEFAULT;
+        TunnelledClientDispatcher ports = new TunnelledClientDispatcher(
+                new TunnelledClientDispatcher.Services(
+                        new XmppPortService(services.xmppSettings::clientTls, services.service::adopt),
+                        http.secure(),
+                        http.plain(),
+                        acmeChallenges(services),
+                        web.socks(),
+                        new FederationPortService(services.federation.tls(), services.service::federation)),
+                () -> services.service.web() != null
+                        && web.serving().getAsBoolean()
+                        && web.accepting().getAsBoolean(),
+                new DetectionLimits(
+                        defaults.undecided(),
+                        options.xmpp().limits().unauthenticatedPerAddress(),
+                        defaults.decision(),
+                        services.gate),
+                services.xmppSettings.buffers());
+        return new Capability() {
+            @Override
+            public String name() {
+                return "edge tunnels";
+            }
+
+            @Override
+            public void start() {
+                certificates.reload();
+                links.start(ports);
+            }
+
+            @Override
+            public void close() {
+                ports.close();
+                links.refresh();
+                http.close();
+            }
+        };
+    }
+}

@@ -1,0 +1,75 @@
+package org.trestle.node.diagnostics.journal;
+
+import java.util.Locale;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.Election;
+import org.trestle.cluster.api.NodeDownReason;
+
+/**
+ * Why a leader's term or a node's epoch (its uninterrupted period of service) ended. The names appear in JSON and in
+ * journal files, so they must never change.
+ */
+enum TermOrEpochEndReason {
+    DISK_FULL("stopped because its disk was full", NodeDownReason.DISK_FULL),
+    STOPPED("shut down gracefully", NodeDownReason.STOPPED),
+    REMOVED("left the cluster, or was removed", NodeDownReason.REMOVED),
+    STOOD_STILL("paused (its host was frozen or overloaded)", NodeDownReason.STOOD_STILL),
+    CUT_OFF("lost its quorum (it was partitioned, or the other nodes were down)", NodeDownReason.CUT_OFF),
+    KILLED("was killed (its process ended without a shutdown)", NodeDownReason.KILLED),
+    SILENT("stopped responding", NodeDownReason.SILENT),
+    HANDED_OVER("transferred leadership", null),
+    LATE("kept running but did not respond in time (the node or the network was overloaded)", null);
+
+    private final String description;
+    private final @Nullable NodeDownReason ending;
+
+    TermOrEpochEndReason(String description, @Nullable NodeDownReason ending) {
+        this.description = description;
+        this.ending = ending;
+    }
+
+    /** Returns the identifier for JSON and journal files. */
+    String id() {
+        return name().toLowerCase(Locale.ROOT).replace('_', '-');
+    }
+
+    static TermOrEpochEndReason of(Election.StepDownReason stepDownReason) {
+        return switch (stepDownReason) {
+            case HANDED_OVER -> HANDED_OVER;
+            case STOOD_STILL -> STOOD_STILL;
+        };
+    }
+
+    /** Returns the phrase that follows the node's name in a message. */
+    String description() {
+        return description;
+    }
+
+    static TermOrEpochEndReason of(NodeDownReason ending) {
+        return Stream.of(values())
+                .filter(reason -> reason.ending == ending)
+                .findFirst()
+                .orElse(SILENT);
+    }
+
+    /** Parses an identifier. Returns null if it is empty or this version does not know it. */
+    static @Nullable TermOrEpochEndReason read(String id) {
+        return Stream.of(values())
+                .filter(reason -> reason.id().equals(id))
+                .findFirst()
+                .orElse(null);
+    }
+
+    /**
+     * Converts an identifier to the reason why a node went down. A reason that only a later version knows is read as
+     * {@link NodeDownReason#SILENT}.
+     */
+    static NodeDownReason ending(String id) {
+        return Stream.of(values())
+                .filter(reason -> reason.id().equals(id))
+                .flatMap(reason -> Stream.ofNullable(reason.ending))
+                .findFirst()
+                .orElse(NodeDownReason.SILENT);
+    }
+}

@@ -1,0 +1,31 @@
+package org.trestle.node.diagnostics.reachability;
+
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Supplier;
+import org.trestle.net.http.HttpAnswer;
+import org.trestle.net.http.HttpRequest;
+import org.trestle.net.http.HttpRoute;
+import org.trestle.node.diagnostics.outside.JoinPageHostCheck;
+import org.trestle.node.web.body.JsonResponses;
+import org.trestle.node.web.body.JsonRoute;
+
+/**
+ * Serves a token that identifies this node, with which diagnostics verify that a host name leads to this cluster. The
+ * token changes when the node joins a cluster.
+ */
+record ClusterIdentityRoute(Supplier<String> identity) implements JsonRoute {
+    @Override
+    public boolean serves(String path) {
+        return path.equals(JoinPageHostCheck.IDENTITY_PATH);
+    }
+
+    @Override
+    public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+        return HttpRoute.now(
+                request.method().equals("GET")
+                        ? JsonResponses.of(
+                                HttpResponseStatus.OK, json -> json.writeStringField("identity", identity.get()))
+                        : JsonResponses.wrongMethod(request.method(), "GET"));
+    }
+}

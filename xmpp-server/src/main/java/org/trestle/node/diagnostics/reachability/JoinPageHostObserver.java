@@ -1,0 +1,65 @@
+package org.trestle.node.diagnostics.reachability;
+
+import io.netty.util.NetUtil;
+import java.net.InetAddress;
+import java.util.LinkedHashSet;
+import java.util.Locale;
+import java.util.Set;
+import org.trestle.net.SubjectAltNames;
+import org.trestle.net.http.HttpRequest;
+import org.trestle.net.peer.ConnectionPeer;
+import org.trestle.node.diagnostics.outside.JoinPageHostCheck;
+
+/**
+ * Detects requests for the web page for joining calls whose Host header is not one of the page's public names. This
+ * usually means that a reverse proxy has replaced the header with an internal name. Other paths are ignored, because
+ * scanners send arbitrary names. Thread-safe.
+ */
+public final class JoinPageHostObserver {
+    private final EvidenceStore.Dependencies parts;
+
+    public JoinPageHostObserver(EvidenceStore store) {
+        this.parts = store.parts();
+    }
+
+    static Set<String> publishedNames(EvidenceStore.Dependencies parts) {
+        Set<String> names = new LinkedHashSet<>();
+        parts.joinNames().get().forEach(name -> names.add(JoinPageHostCheck.host(name)));
+        if (parts.publicName() != null) {
+            names.add(SubjectAltNames.ascii(parts.publicName()));
+        }
+        parts.domains().get().forEach(domain -> names.add(SubjectAltNames.ascii(domain)));
+        return names;
+    }
+
+    public void observe(HttpRequest request) {
+        String path = request.path();
+        InetAddress client = request.peer().client().getAddress();
+        boolean isProxied = request.peer().path() == ConnectionPeer.Path.PROXY;
+        boolean isJoinPage = path.equals("/join") || path.startsWith("/join/") || path.startsWith("/api/join");
+        if (!isJoinPage || client == null || (!isProxied && !parts.traffic().isOutside(client))) {
+            return;
+        }
+        String host = request.host().replaceFirst("\\.?(:\\d*)?$", "").toLowerCase(Locale.ROOT);
+        if (publishedNames(parts).contains(host) || isOwnName(host, isProxied)) {
+            parts.traffic().publishedHost(client);
+        } else {
+            parts.traffic().unpublishedHost(client, host);
+        }
+    }
+
+    /**
+     * Returns whether a Host header is an acceptable name for this node. A direct request may use an IP address or any
+     * name in the node's certificate. A proxied request may use a name in the certificate, but only while no public
+     * name is configured for the page for joining calls.
+     */
+    private boolean isOwnName(String host, boolean isProxied) {
+        if (isProxied && !parts.joinNames().get().isEmpty()) {
+            return false;
+        }
+        boolean isAddress = NetUtil.createByteArrayFromIpAddressString(host) != null;
+        return isAddress
+                ? !isProxied
+                : SubjectAltNames.covers(parts.certificate().get().get(0), host);
+    }
+}

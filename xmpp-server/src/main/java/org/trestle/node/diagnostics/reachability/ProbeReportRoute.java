@@ -1,0 +1,95 @@
+package org.trestle.node.diagnostics.reachability;
+
+import io.netty.handler.codec.http.HttpResponseStatus;
+import java.net.InetAddress;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import org.trestle.net.http.HttpAnswer;
+import org.trestle.net.http.HttpRequest;
+import org.trestle.net.http.HttpRoute;
+import org.trestle.node.console.ConsoleCommand;
+import org.trestle.node.diagnostics.outside.OutsideReport;
+import org.trestle.node.diagnostics.outside.ReportSender;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.node.web.body.JsonResponses;
+import org.trestle.node.web.body.JsonRoute;
+import org.trestle.node.web.body.RequestBodyParser;
+import org.trestle.node.web.login.AdminAuthenticator;
+
+/** Accepts the reports of the outside probe and of the browser's relay check. */
+public final class ProbeReportRoute implements JsonRoute {
+    private static final String BROWSER_PATH = "/api/relays/report";
+    private static final int MAX_BODY_BYTES = 32 << 10;
+
+    private final EvidenceStore store;
+    private final AdminAuthenticator administrators;
+
+    public ProbeReportRoute(EvidenceStore store, AdminAuthenticator administrators) {
+        this.store = store;
+        this.administrators = administrators;
+    }
+
+    /**
+     * Returns the HTTP route that serves the token that identifies this node. It is separate from this route because it
+     * must be served wherever the web page for joining calls is served, and the report endpoints need not be.
+     */
+    public HttpRoute identityRoute() {
+        return new ClusterIdentityRoute(
+                () -> EvidenceStore.identity(store.parts().cluster().self()));
+    }
+
+    /** Returns whether a check from this address counts as evidence from outside. */
+    public boolean isOutside(InetAddress address) {
+        return store.parts().traffic().isOutside(address);
+    }
+
+    @Override
+    public boolean serves(String path) {
+        return path.equals(ReportSender.PATH) || path.equals(BROWSER_PATH);
+    }
+
+    @Override
+    public int maxBodyBytes() {
+        return MAX_BODY_BYTES;
+    }
+
+    @Override
+    public CompletionStage<HttpAnswer> answer(HttpRequest request) {
+        if (!request.method().equals("POST")) {
+            return HttpRoute.now(JsonResponses.wrongMethod(request.method(), "POST"));
+        }
+        // Require an administrator's login for a browser report, so that anonymous visitors cannot change the results
+        // of "xmpp doctor".
+        return request.path().equals(BROWSER_PATH)
+                ? administrators.authorize(
+                        request,
+                        ConsoleCommand.Permission.CHANGE,
+                        caller -> HttpRoute.now(accept(request, ReceivedReport.Reporter.BROWSER)))
+                : HttpRoute.now(accept(request, ReceivedReport.Reporter.PROBE));
+    }
+
+    private HttpAnswer accept(HttpRequest request, ReceivedReport.Reporter reporter) {
+        try {
+            Map<String, List<String>> fields = RequestBodyParser.of(request);
+            OutsideReport report;
+            if (reporter == ReceivedReport.Reporter.BROWSER) {
+                report = BrowserReportParser.parse(
+                        fields,
+                        store.parts().relays().get(),
+                        store.parts().clock().get());
+            } else if (store.isValidToken(BrowserReportParser.field(fields, "token"))) {
+                report = OutsideReport.decode(BrowserReportParser.field(fields, "report"));
+            } else {
+                return JsonResponses.error(
+                        HttpResponseStatus.FORBIDDEN,
+                        "this node does not know the ticket; run \"trestle probe ticket\" again");
+            }
+            store.accept(reporter, report.orFrom(request.client().getAddress()), Duration.ZERO);
+            return JsonResponses.of(HttpResponseStatus.OK, json -> json.writeBooleanField("success", true));
+        } catch (ConsoleException | IllegalArgumentException refused) {
+            return JsonResponses.error(HttpResponseStatus.BAD_REQUEST, String.valueOf(refused.getMessage()));
+        }
+    }
+}

@@ -1,0 +1,10 @@
+package org.trestle.node.edge.admin;
+
+import java.util.List;
+
+/**
+ * The state of all edges.
+ *
+ * @param unresponsive the nodes that did not answer, or whose release has no edge support
+ */
+public record AllEdgesStatus(List<EdgeOverview> edges, List<String> unresponsive) {}

@@ -1,0 +1,79 @@
+package org.trestle.node.edge.serve;
+
+import io.netty.channel.Channel;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.function.BooleanSupplier;
+import org.trestle.edge.protocol.PublicPort;
+import org.trestle.net.buffer.BufferBudgets;
+import org.trestle.net.peer.ConnectionPeer;
+import org.trestle.net.peer.ProxyProtocol;
+import org.trestle.net.port.DetectionLimits;
+import org.trestle.net.port.PortService;
+import org.trestle.net.port.SharedPort;
+import org.trestle.node.edge.link.TunnelledClients;
+
+/**
+ * Passes each connection that an edge tunnels to this node to a public service: XMPP for clients or servers, the public HTTP routes, the
+ * SOCKS5 proxy or ACME. The administration, the metrics and the component port therefore cannot be reached through an edge.
+ */
+public final class TunnelledClientDispatcher implements TunnelledClients, AutoCloseable {
+    private final Map<PublicPort, SharedPort> ports = new EnumMap<>(PublicPort.class);
+    private final BooleanSupplier accepting;
+    private volatile boolean closed;
+
+    /**
+     * The services for outside clients.
+     *
+     * @param https the HTTP server that has only public routes
+     * @param http the HTTP server for redirects and HTTP-01 challenges
+     * @param acme the service for TLS-ALPN-01 challenges
+     * @param socks the SOCKS5 proxy for file transfers
+     * @param servers the service for other XMPP servers
+     */
+    public record Services(
+            PortService xmpp,
+            PortService https,
+            PortService http,
+            PortService acme,
+            PortService socks,
+            PortService servers) {}
+
+    /** @param accepting whether this node accepts new clients */
+    public TunnelledClientDispatcher(
+            Services services, BooleanSupplier accepting, DetectionLimits limits, BufferBudgets buffers) {
+        this.accepting = accepting;
+        Map.of(
+                        PublicPort.HTTPS,
+                        List.of(services.https(), services.xmpp(), services.acme(), services.socks()),
+                        PublicPort.CLIENT,
+                        List.of(services.xmpp()),
+                        PublicPort.HTTP,
+                        List.of(services.http()),
+                        PublicPort.SERVER,
+                        List.of(services.servers()))
+                .forEach((port, served) -> ports.put(
+                        port,
+                        SharedPort.withoutSocket(new SharedPort.Settings(
+                                served, "trestle.edge." + port.label(), ProxyProtocol.none(), limits, buffers))));
+    }
+
+    @Override
+    public boolean isAccepting() {
+        return !closed && accepting.getAsBoolean();
+    }
+
+    @Override
+    public void adopt(PublicPort port, Channel channel, ConnectionPeer peer) {
+        Objects.requireNonNull(ports.get(port)).adopt(channel, peer);
+    }
+
+    /** Declines new clients. Connections that a service has taken over stay open. */
+    @Override
+    public void close() {
+        closed = true;
+        ports.values().forEach(SharedPort::close);
+    }
+}

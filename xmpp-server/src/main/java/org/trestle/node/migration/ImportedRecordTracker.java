@@ -1,0 +1,58 @@
+package org.trestle.node.migration;
+
+import java.nio.ByteBuffer;
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.UUID;
+import org.trestle.node.console.Await;
+import org.trestle.node.shell.ConsoleException;
+import org.trestle.store.KeyQuery;
+import org.trestle.store.KeyedRecord;
+import org.trestle.store.Store;
+import org.trestle.xmpp.jid.BareJid;
+
+/**
+ * Remembers which records of an account have been imported. A repeated import skips them, so it neither delivers an offline message
+ * twice nor replaces what the user has changed since, such as the list of OMEMO devices. The ledger is deleted with the account.
+ */
+final class ImportedRecordTracker {
+    private static final String KEY = "import-ledger";
+    private static final int MAX_DIGESTS = 20_000;
+
+    private final Store store;
+    private final String owner;
+    private final Set<Long> digests = new LinkedHashSet<>();
+    private boolean changed;
+
+    ImportedRecordTracker(Store store, BareJid account) throws ConsoleException {
+        this.store = store;
+        this.owner = account.toString();
+        KeyedRecord stored = Await.done(store.read(KeyQuery.key(owner, KEY)), Await.CHANGE_TIMEOUT)
+                .get(KEY);
+        ByteBuffer bytes = ByteBuffer.wrap(stored == null ? new byte[0] : stored.value());
+        while (bytes.remaining() >= Long.BYTES) {
+            digests.add(bytes.getLong());
+        }
+    }
+
+    static long digest(String record) {
+        return UUID.nameUUIDFromBytes(record.getBytes(StandardCharsets.UTF_8)).getLeastSignificantBits();
+    }
+
+    boolean contains(AccountRecord record) {
+        return digests.contains(record.digest());
+    }
+
+    void add(AccountRecord record) {
+        changed |= digests.add(record.digest());
+    }
+
+    void save() throws ConsoleException {
+        if (changed) {
+            ByteBuffer bytes = ByteBuffer.allocate(Math.min(digests.size(), MAX_DIGESTS) * Long.BYTES);
+            digests.stream().skip(Math.max(0, digests.size() - MAX_DIGESTS)).forEach(bytes::putLong);
+            Await.done(store.write().put(owner, KEY, bytes.array()).commit(), Await.CHANGE_TIMEOUT);
+        }
+    }
+}

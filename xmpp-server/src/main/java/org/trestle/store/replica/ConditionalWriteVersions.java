@@ -1,0 +1,30 @@
+package org.trestle.store.replica;
+
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Row;
+import org.trestle.cluster.api.StoreRecordSequenceHead;
+import org.trestle.cluster.api.Tables;
+
+/**
+ * The versions on which conditional writes to key-value records depend. Every write to an owner's records also rewrites
+ * an empty row in the replicated tables, so the state machine can check that row's version without reading the disk.
+ * Owners are hashed onto a fixed number of rows to bound the heap usage. A collision only causes an unnecessary retry.
+ */
+final class ConditionalWriteVersions {
+    private static final int ROWS = 1_024;
+
+    private ConditionalWriteVersions() {}
+
+    /**
+     * Returns the key of the owner's version row. {@link String#hashCode} is specified by Java, so all nodes compute
+     * the same key.
+     */
+    static String key(String owner) {
+        return "version/" + Math.floorMod(owner.hashCode(), ROWS);
+    }
+
+    static long current(Tables tables, String owner) {
+        Row row = tables.get(StoreRecordSequenceHead.TABLE, key(owner));
+        return row == null ? Change.ABSENT : row.version();
+    }
+}

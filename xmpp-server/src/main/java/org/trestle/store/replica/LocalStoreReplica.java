@@ -1,0 +1,353 @@
+package org.trestle.store.replica;
+
+import java.io.IOException;
+import java.nio.file.Path;
+import java.sql.SQLException;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+import org.trestle.cluster.api.FailureCauses;
+import org.trestle.cluster.api.StoreRecordSequenceHead;
+import org.trestle.store.StoreException;
+import org.trestle.store.codec.OperationCodec;
+import org.trestle.store.codec.SequencedOperation;
+import org.trestle.store.sqlite.OperationBatch;
+import org.trestle.store.sqlite.SqliteEngine;
+import org.trestle.store.sqlite.StoreDamageException;
+
+/**
+ * This node's replica of the store: the open SQLite file, its commits, and recovery from write failures. The operations
+ * since the last commit are kept in memory, so that they can be applied again after a failed write. Confined to the
+ * store's thread.
+ */
+public final class LocalStoreReplica {
+    private static final Logger LOG = LoggerFactory.getLogger(LocalStoreReplica.class);
+
+    /**
+     * The interval between SQLite commits. Each commit rewrites every changed index page, so infrequent commits cost
+     * less per record.
+     */
+    private static final long COMMIT_INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();
+
+    private static final long MAX_UNCOMMITTED_BYTES = 6 << 20;
+    private static final long RETRY_INTERVAL_NANOS = Duration.ofSeconds(1).toNanos();
+    private static final int OPERATION_OVERHEAD_BYTES = 64;
+
+    /** An action that changes the file. */
+    private interface Write {
+        void run() throws IOException, SQLException;
+    }
+
+    private final StoreFiles files;
+    private final List<SequencedOperation> uncommitted = new ArrayList<>();
+    private long uncommittedBytes;
+    private long lastCommit = System.nanoTime();
+    private long lastAttempt;
+    private @Nullable StoreRecordSequenceHead head;
+    private @Nullable SqliteEngine engine;
+    private @Nullable String failure;
+    private @Nullable String damage;
+
+    LocalStoreReplica(StoreFiles files) {
+        this.files = files;
+    }
+
+    /**
+     * Returns the SQLite engine for reading, even if it is still catching up. Throws {@link StoreException} if the
+     * store has failed.
+     */
+    public SqliteEngine engine() {
+        if (engine == null) {
+            throw new StoreException(StoreException.Reason.UNAVAILABLE, "the store of this node has failed");
+        }
+        return engine;
+    }
+
+    /**
+     * Returns the SQLite engine for reading. Throws {@link StoreException} if the store has failed or is still catching
+     * up.
+     */
+    public SqliteEngine completeEngine() {
+        if (!engine().isComplete()) {
+            throw new StoreException(StoreException.Reason.UNAVAILABLE, "the store of this node is catching up");
+        }
+        return engine();
+    }
+
+    boolean hasFailed() {
+        return failure != null;
+    }
+
+    /**
+     * Records the latest position in the sequence of store operations, and opens the SQLite file for that sequence if
+     * it is not open. After a failure, opening is retried at most once a second.
+     */
+    void follow(StoreRecordSequenceHead received) {
+        if (head != null && head.history() != received.history()) {
+            release();
+        }
+        head = received;
+        if (engine == null && (failure == null || System.nanoTime() - lastAttempt >= RETRY_INTERVAL_NANOS)) {
+            reopen();
+        }
+    }
+
+    /** Closes the SQLite file and resets this object, because the node has switched to another Raft log. */
+    void release() {
+        close();
+        head = null;
+        uncommitted.clear();
+        uncommittedBytes = 0;
+        failure = null;
+        damage = null;
+    }
+
+    private void reopen() {
+        boolean opened = attempt(() -> {
+            engine = files.open(head());
+            for (SequencedOperation operation : uncommitted) {
+                store(operation);
+            }
+            commitNow();
+        });
+        if (opened && failure != null) {
+            LOG.info("the store can be written again");
+            failure = null;
+        }
+    }
+
+    /**
+     * Applies an operation from the Raft log. While the file is closed after a failure, the operation is only buffered,
+     * and is applied when the file is reopened.
+     */
+    void apply(SequencedOperation operation) {
+        uncommitted.add(operation);
+        uncommittedBytes += operation.body().length + OPERATION_OVERHEAD_BYTES;
+        if (engine != null) {
+            attempt(() -> store(operation));
+        }
+    }
+
+    private void store(SequencedOperation operation) throws IOException, SQLException {
+        if (OperationCodec.isClear(operation.body()) && engine().lacks(operation.sequence())) {
+            clear(operation);
+        } else {
+            engine().apply(operation);
+        }
+    }
+
+    /**
+     * Applies a Clear operation by replacing the SQLite file with an empty one. Any later operations that the old file
+     * had applied are marked as missed, so that they are fetched again.
+     */
+    private void clear(SequencedOperation operation) throws IOException, SQLException {
+        long reached = engine().head();
+        closeEngine();
+        files.delete(head().history());
+        damage = null;
+        engine = files.open(head());
+        engine.startAfter(operation.sequence() - 1);
+        engine.apply(operation);
+        engine.skipTo(reached);
+        engine.commit();
+    }
+
+    /**
+     * Stores a batch of missed operations from another node. {@code after} is the last sequence number before the gap
+     * that the batch fills.
+     */
+    void fill(long after, OperationBatch batch) {
+        SqliteEngine open = engine();
+        attempt(() -> {
+            // If the other node's store was cleared, its batch begins with that Clear operation, and this node's file
+            // must be replaced too.
+            SequencedOperation first =
+                    batch.operations().isEmpty() ? null : batch.operations().get(0);
+            if (first != null && OperationCodec.isClear(first.body()) && open.lacks(first.sequence())) {
+                clear(first);
+            } else {
+                open.fill(after, batch);
+                batch.operations().forEach(operation -> uncommittedBytes += operation.body().length);
+            }
+        });
+    }
+
+    /**
+     * Does the periodic work: marks operations that this node never received as missed, runs one step of background
+     * work, and commits if a commit is due.
+     */
+    void maintain() {
+        SqliteEngine open = engine;
+        if (open == null) {
+            return;
+        }
+        attempt(() -> {
+            open.skipTo(head().sequence());
+            if (open.hasBackgroundWork()) {
+                open.backgroundStep();
+            }
+            if (uncommittedBytes >= MAX_UNCOMMITTED_BYTES || System.nanoTime() - lastCommit >= COMMIT_INTERVAL_NANOS) {
+                commitNow();
+            }
+        });
+    }
+
+    boolean hasBackgroundWork() {
+        return engine != null && engine.hasBackgroundWork();
+    }
+
+    /** Returns whether nothing needs to be committed or retried. */
+    boolean isIdle() {
+        return failure == null && (engine == null || (!engine.hasUncommittedChanges() && uncommitted.isEmpty()));
+    }
+
+    /** Makes everything durable. Throws {@link StoreException} if that fails. */
+    public void commit() {
+        if (engine != null) {
+            attempt(this::commitNow);
+        }
+        if (failure != null) {
+            throw new StoreException(StoreException.Reason.UNAVAILABLE, "the store cannot be written: " + failure);
+        }
+    }
+
+    private void commitNow() throws SQLException {
+        engine().commit();
+        uncommitted.clear();
+        uncommittedBytes = 0;
+        lastCommit = System.nanoTime();
+    }
+
+    /**
+     * Replaces the SQLite file with an empty one, to be filled from other nodes. If the old file is damaged, it is
+     * renamed and kept until the new one is complete.
+     */
+    void restartEmpty() {
+        closeEngine();
+        attempt(() -> {
+            if (damage == null) {
+                files.delete(head().history());
+            } else {
+                files.setAside(head().history());
+            }
+            startEmpty();
+        });
+    }
+
+    private void startEmpty() throws IOException, SQLException {
+        engine = files.open(head());
+        engine.skipTo(head().sequence());
+        commitNow();
+        failure = null;
+        damage = null;
+    }
+
+    /**
+     * Gives up on missing and unreadable records, and marks this replica as complete. The readable records of a damaged
+     * file are salvaged first.
+     */
+    void acceptLoss() {
+        if (damage != null) {
+            List<SequencedOperation> recent = List.copyOf(uncommitted);
+            closeEngine();
+            attempt(() -> {
+                Path damaged = files.setAside(head().history());
+                engine = files.open(head());
+                if (damaged != null) {
+                    engine.salvage(damaged);
+                }
+                for (SequencedOperation operation : recent) {
+                    store(operation);
+                }
+                failure = null;
+                damage = null;
+            });
+        }
+        if (engine != null) {
+            engine.abandonGaps();
+        }
+        commit();
+    }
+
+    /**
+     * Purges the records of deletions older than {@code deletionsBefore}, and deletes obsolete SQLite files. Does
+     * nothing while this replica is incomplete or damaged.
+     */
+    void deleteObsolete(Instant now, Instant deletionsBefore) throws IOException {
+        SqliteEngine open = engine;
+        if (open != null && open.isComplete() && damage == null) {
+            attempt(() -> open.forgetDeletions(deletionsBefore.toEpochMilli()));
+            files.deleteObsolete(head().history(), now);
+        }
+    }
+
+    /** Marks the SQLite file as damaged if {@code cause} indicates corruption. */
+    void readFailed(Exception cause) {
+        if (StoreDamageException.isDamage(cause) && damage == null) {
+            damage = FailureCauses.describe(cause);
+            LOG.error("the store's file is damaged ({}); it is rebuilt if another node has a complete copy", damage);
+        }
+    }
+
+    private boolean attempt(Write write) {
+        try {
+            write.run();
+            return true;
+        } catch (IOException | SQLException | RuntimeException cause) {
+            readFailed(cause);
+            if (failure == null && damage == null) {
+                LOG.error(
+                        "cannot write the store: {}; the Raft log keeps the data, and the write is retried",
+                        FailureCauses.describe(cause),
+                        cause instanceof RuntimeException ? cause : null);
+            }
+            failure = FailureCauses.describe(cause);
+            lastAttempt = System.nanoTime();
+            closeEngine();
+            return false;
+        }
+    }
+
+    StoreHealth health(long freeBytes) {
+        long missing = engine == null ? 0 : engine.missing();
+        long used = engine == null ? 0 : engine.usedBytes();
+        StoreHealth.State state = damage != null
+                ? StoreHealth.State.DAMAGED
+                : failure != null
+                        ? StoreHealth.State.FAILED
+                        : engine == null || engine.isComplete()
+                                ? StoreHealth.State.COMPLETE
+                                : StoreHealth.State.CATCHING_UP;
+        return new StoreHealth(state, failure == null, missing, used, freeBytes, damage == null ? failure : damage);
+    }
+
+    void close() {
+        if (engine != null) {
+            attempt(this::commitNow);
+        }
+        closeEngine();
+    }
+
+    private void closeEngine() {
+        SqliteEngine open = engine;
+        engine = null;
+        try {
+            if (open != null) {
+                open.close();
+            }
+        } catch (SQLException cause) {
+            LOG.warn("cannot close the store's file: {}", FailureCauses.describe(cause));
+        }
+    }
+
+    private StoreRecordSequenceHead head() {
+        if (head == null) {
+            throw new IllegalStateException("the store has not received a record yet");
+        }
+        return head;
+    }
+}

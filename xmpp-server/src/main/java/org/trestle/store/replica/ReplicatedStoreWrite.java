@@ -1,0 +1,140 @@
+package org.trestle.store.replica;
+
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.StateUsage;
+import org.trestle.cluster.api.StoreRecordSequenceHead;
+import org.trestle.cluster.api.Tables;
+import org.trestle.store.KeyedPage;
+import org.trestle.store.KeyedRecord;
+import org.trestle.store.StoreException;
+import org.trestle.store.StoreException.Reason;
+import org.trestle.store.StoreOperation;
+import org.trestle.store.StoreWrite;
+import org.trestle.store.codec.OperationCodec;
+
+/** A {@link StoreWrite} whose operations are encoded into a single Raft log entry. */
+final class ReplicatedStoreWrite implements StoreWrite {
+    private static final byte[] EMPTY = new byte[0];
+
+    private final ReplicatedStore store;
+    private final List<StoreOperation> operations = new ArrayList<>(2);
+    private final List<KeyedPage> pages = new ArrayList<>();
+
+    ReplicatedStoreWrite(ReplicatedStore store) {
+        this.store = store;
+    }
+
+    @Override
+    public StoreWrite add(StoreOperation operation) {
+        operations.add(operation);
+        return this;
+    }
+
+    @Override
+    public StoreWrite ifUnchanged(KeyedPage page) {
+        pages.add(page);
+        return this;
+    }
+
+    @Override
+    public void addTo(Change.Builder change) {
+        if (!store.isAvailable()) {
+            throw new StoreException(
+                    Reason.UNAVAILABLE, "the store is not available until all nodes have been upgraded");
+        }
+        List<byte[]> records = new ArrayList<>(operations.size());
+        Map<String, Long> versions = new TreeMap<>();
+        long bytes = 0;
+        boolean grows = false;
+        for (StoreOperation operation : operations) {
+            byte[] record = OperationCodec.encode(operation);
+            records.add(record);
+            bytes += record.length + Integer.BYTES;
+            if (operation instanceof StoreOperation.Append || operation instanceof StoreOperation.Import) {
+                grows = true;
+            } else if (operation instanceof StoreOperation.Put put) {
+                grows |= pages.stream().noneMatch(page -> page.owner().equals(put.owner()));
+                versions.put(ConditionalWriteVersions.key(put.owner()), Change.ANY);
+            } else if (operation instanceof StoreOperation.Delete delete) {
+                versions.put(ConditionalWriteVersions.key(delete.owner()), Change.ANY);
+            } else if (operation instanceof StoreOperation.DeleteOwner delete) {
+                versions.put(ConditionalWriteVersions.key(delete.owner()), Change.ANY);
+            }
+        }
+        if (bytes > MAX_BYTES || records.size() > MAX_OPERATIONS) {
+            throw store.refused(
+                    Reason.QUOTA,
+                    "one write can hold at most " + (MAX_BYTES >> 10) + " KiB and " + MAX_OPERATIONS + " records");
+        }
+        for (KeyedPage page : pages) {
+            grows |= checkQuota(page);
+            // If two pages have different versions of the same row, require the older one. The commit then fails, as it
+            // must, because that page is stale.
+            versions.merge(
+                    ConditionalWriteVersions.key(page.owner()),
+                    page.version(),
+                    (a, b) -> a == Change.ANY ? b : Math.min(a, b));
+        }
+        if (grows && !store.admits()) {
+            throw store.refused(Reason.FULL, "the server's storage is full");
+        }
+        versions.forEach((key, expected) -> change.put(StoreRecordSequenceHead.TABLE, key, EMPTY, expected));
+        long now = store.now();
+        records.forEach(record -> change.record(record, now));
+    }
+
+    /**
+     * Returns whether this write increases the size of the key-value records of the page's owner. Throws
+     * {@link StoreException} if the increase would exceed the owner's quota.
+     */
+    private boolean checkQuota(KeyedPage page) {
+        Map<String, Long> costs = new HashMap<>();
+        for (KeyedPage each : pages) {
+            if (each.owner().equals(page.owner())) {
+                each.records()
+                        .forEach(record -> costs.put(record.key(), KeyedRecord.cost(record.key(), record.size())));
+            }
+        }
+        long before = sum(costs);
+        for (StoreOperation operation : operations) {
+            if (operation instanceof StoreOperation.Put put && put.owner().equals(page.owner())) {
+                costs.put(put.key(), KeyedRecord.cost(put.key(), put.value().length));
+            } else if (operation instanceof StoreOperation.Delete delete
+                    && delete.owner().equals(page.owner())) {
+                if (delete.prefix()) {
+                    costs.keySet().removeIf(key -> key.startsWith(delete.key()));
+                } else {
+                    costs.remove(delete.key());
+                }
+            }
+        }
+        long growth = sum(costs) - before;
+        long quota = store.limits().keyedBytes();
+        if (growth > 0 && page.ownerBytes() + growth > quota) {
+            throw store.refused(
+                    Reason.QUOTA,
+                    "the data stored for " + page.owner() + " would take more than " + StateUsage.mebibytes(quota));
+        }
+        return growth > 0;
+    }
+
+    private static long sum(Map<String, Long> costs) {
+        return costs.values().stream().mapToLong(Long::longValue).sum();
+    }
+
+    @Override
+    public CompletionStage<Tables.Outcome> commit() {
+        try {
+            return store.tables().commit(toChange());
+        } catch (StoreException refused) {
+            return CompletableFuture.failedFuture(refused);
+        }
+    }
+}

@@ -1,0 +1,29 @@
+package org.trestle.xmpp.endpoint;
+
+/**
+ * Gives client sessions and component connections access to the state of this node's session replication, such as
+ * whether the node has a standby.
+ */
+public interface NodeReplicationStatus {
+    /** Returns whether this node currently has a standby. Thread-safe. */
+    boolean hasStandby();
+
+    /**
+     * Returns whether another node may have taken over this node's sessions, because this node was isolated or paused
+     * for longer than its lease. This can be true before the node has fenced itself. Thread-safe.
+     */
+    boolean mayHaveFailedOver();
+
+    /**
+     * Returns whether this node's sessions can fail over. If so, clients may resend stanzas after resuming, and stanzas
+     * need sequence numbers for duplicate detection. The result stays true while the node temporarily has no standby,
+     * because a fenced node keeps its own sessions for resumption. Thread-safe.
+     */
+    boolean supportsFailover();
+
+    /**
+     * Runs {@code task} on the endpoint's event loop once the other nodes have acknowledged everything that this node
+     * has sent so far, so that a crash of this node can no longer lose it.
+     */
+    void whenSafe(Endpoint endpoint, Runnable task);
+}

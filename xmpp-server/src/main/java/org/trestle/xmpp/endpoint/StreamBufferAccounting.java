@@ -1,0 +1,76 @@
+package org.trestle.xmpp.endpoint;
+
+import io.netty.channel.EventLoop;
+import org.trestle.cluster.budget.Budget;
+import org.trestle.xmpp.stream.BufferUsageListener;
+
+/**
+ * Charges the buffers of one stream to the node's budgets. It can outlive its endpoint, because a stream that has ended keeps
+ * its output for a few seconds. Confined to the event loop of the endpoint.
+ */
+final class StreamBufferAccounting implements BufferUsageListener {
+    /**
+     * When the usage of a memory budget exceeds this percentage, a stream that has ended discards its unsent output.
+     * The value is below all targets of {@code SessionShedder}, so the output of a stream that it ends is discarded
+     * too.
+     */
+    private static final int DISCARD_PERCENT = 40;
+
+    private final SessionMemory nodeMemory;
+    private final EventLoop loop;
+    private final Runnable changed;
+    private long earlyStanzaBytes;
+    private long heap;
+    private long direct;
+
+    StreamBufferAccounting(SessionMemory nodeMemory, EventLoop loop, Runnable changed) {
+        this.nodeMemory = nodeMemory;
+        this.loop = loop;
+        this.changed = changed;
+    }
+
+    long heapBytes() {
+        return earlyStanzaBytes + heap;
+    }
+
+    long directBytes() {
+        return direct;
+    }
+
+    @Override
+    public void earlyStanzas(long bytes) {
+        long delta = bytes - earlyStanzaBytes;
+        earlyStanzaBytes = bytes;
+        changed.run();
+        nodeMemory.chargeHeap(delta, loop);
+    }
+
+    @Override
+    public void heapOutput(long bytes) {
+        long delta = bytes - heap;
+        if (delta != 0) {
+            heap = bytes;
+            changed.run();
+            nodeMemory.chargeHeap(delta, loop);
+        }
+    }
+
+    @Override
+    public void directOutput(long bytes) {
+        long delta = bytes - direct;
+        if (delta != 0) {
+            direct = bytes;
+            changed.run();
+            nodeMemory.chargeOutput(delta, loop);
+        }
+    }
+
+    @Override
+    public boolean mustDiscard() {
+        return (heap > 0 && isScarce(nodeMemory.heap())) || (direct > 0 && isScarce(nodeMemory.output()));
+    }
+
+    private static boolean isScarce(Budget budget) {
+        return budget.used() > SessionMemory.percent(budget, DISCARD_PERCENT);
+    }
+}

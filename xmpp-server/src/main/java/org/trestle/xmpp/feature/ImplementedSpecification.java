@@ -1,0 +1,26 @@
+package org.trestle.xmpp.feature;
+
+/**
+ * A specification that a feature implements.
+ *
+ * @param number its usual citation, such as {@code XEP-0199}
+ * @param title its title
+ * @param version the version that the code implements
+ * @param state how much of it is implemented
+ * @param since the first release that implements it
+ */
+public record ImplementedSpecification(String number, String title, String version, State state, String since) {
+
+    /** How much of a document is implemented. */
+    public enum State {
+        /** Everything that applies to a server. */
+        COMPLETE,
+        /** Only a part, which the feature's Javadoc describes. */
+        PARTIAL
+    }
+
+    /** Describes a complete implementation that is new in the upcoming release. */
+    public ImplementedSpecification(String number, String title, String version) {
+        this(number, title, version, State.COMPLETE, "0.1");
+    }
+}

@@ -1,0 +1,43 @@
+package org.trestle.xmpp.feature.blocking;
+
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Tables;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.stanza.StanzaError;
+import org.trestle.xmpp.stanza.StanzaErrorException;
+
+/** Reads and extends block lists, for an import or export. Thread-safe. */
+public final class BlockListImportExport {
+    private final Tables tables;
+
+    public BlockListImportExport(Tables tables) {
+        this.tables = tables;
+    }
+
+    public Set<Jid> blocked(BareJid account) {
+        return list(account).jids();
+    }
+
+    /** Adds addresses. The stage fails with a {@link StanzaErrorException} if the list would be too long. */
+    public CompletionStage<Void> block(BareJid account, Set<Jid> jids) {
+        BlockList list = list(account).with(jids);
+        if (!list.fits()) {
+            return CompletableFuture.failedFuture(new StanzaErrorException(
+                    StanzaError.Condition.POLICY_VIOLATION,
+                    "an account can block at most " + BlockList.MAX_JIDS + " addresses"));
+        }
+        return tables.commit(Change.of()
+                        .put(BlockListCache.TABLE, account.toString(), list.encode(), list.version())
+                        .build())
+                .thenCompose(
+                        outcome -> outcome.applied() ? CompletableFuture.completedFuture(null) : block(account, jids));
+    }
+
+    private BlockList list(BareJid account) {
+        return BlockList.of(tables.get(BlockListCache.TABLE, account.toString()));
+    }
+}

@@ -1,0 +1,81 @@
+package org.trestle.xmpp.feature.jitsi;
+
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.feature.jitsi.token.TokenAccessPolicy;
+import org.trestle.xmpp.feature.muc.Rooms;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.route.RouteHooks;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.stanza.Presence;
+import org.trestle.xmpp.stanza.Stanza;
+
+/**
+ * Refuses stanzas from unauthorized senders to a Jitsi Meet installation that requires tokens. It covers all addresses
+ * of the installation: its rooms, its services, its focus and its service accounts. Room joins are checked separately,
+ * by the room rules.
+ */
+record UnauthorizedSenderFilter(
+        JitsiInstallations installations, List<JitsiService> services, Rooms rooms, TokenAccessPolicy access)
+        implements RouteHooks.Filter {
+    private static final RouteHooks.Refusal REFUSAL = new RouteHooks.Refusal(TokenAccessPolicy.TOKEN_REQUIRED);
+
+    @Override
+    public RouteHooks.@Nullable Refusal filter(Stanza stanza, @Nullable StanzaSource source) {
+        Jid to = stanza.to();
+        Jid from = stanza.from();
+        if (!(source instanceof ClientSession session) || to == null || from == null) {
+            return null;
+        }
+        JitsiInstallation installation = installationOf(to);
+        // Skip a stanza whose sender is not the session's own address. A room or the focus alias is forwarding such a
+        // stanza, and it was already checked when the client sent it.
+        if (installation == null
+                || !from.bare().equals(session.address().bare())
+                || (stanza instanceof Presence && !installation.isServiceAccount(to))) {
+            return null;
+        }
+        return installation.isServiceAccount(from)
+                        || access.admits(installation.domain(), session)
+                        || isInCall(installation, session, to)
+                ? null
+                : REFUSAL;
+    }
+
+    private @Nullable JitsiInstallation installationOf(Jid to) {
+        String domain = to.domain();
+        for (JitsiInstallation installation : installations.all()) {
+            // Compare the domain suffix first. Every address of an installation is in a subdomain of the installation's
+            // domain, so this cheap test rules out most stanzas.
+            if (domain.length() > installation.domain().length()
+                    && domain.endsWith(installation.domain())
+                    && owns(installation, to)) {
+                return installation;
+            }
+        }
+        return null;
+    }
+
+    private boolean owns(JitsiInstallation installation, Jid to) {
+        String domain = to.domain();
+        return installation.equals(installations.ofMeetings(domain))
+                || domain.equals(installation.breweries())
+                || domain.equals(installation.alias())
+                || installation.isServiceAccount(to)
+                || services.stream().anyMatch(service -> domain.equals(installation.service(service.label())));
+    }
+
+    /**
+     * Returns whether the session is already in a call of the installation. If {@code to} is a room, the session must
+     * be an occupant of that room; otherwise any room of the installation suffices. Participants who joined before the
+     * operator enabled tokens can thus continue their call, but cannot reach other rooms.
+     */
+    private boolean isInCall(JitsiInstallation installation, ClientSession session, Jid to) {
+        if (to.bare() instanceof BareJid room && !installation.isServiceAccount(to)) {
+            return rooms.occupant(room, session.id()) != null;
+        }
+        return rooms.roomsOf(session.id()).stream().anyMatch(joined -> owns(installation, joined));
+    }
+}

@@ -1,0 +1,103 @@
+package org.trestle.xmpp.feature.muc.commit;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.NodeMemory;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.cluster.budget.Resource;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.feature.muc.model.RoomException;
+import org.trestle.xmpp.stanza.Presence;
+import org.trestle.xmpp.stanza.Stanza;
+import org.trestle.xmpp.stanza.StanzaError.Condition;
+
+/**
+ * Limits the memory of the stanzas to rooms that are queued on this node, either for their commit or behind earlier
+ * stanzas of the same sender. When a sender's backlog grows, reading from the sender is paused first, and then its
+ * stanzas are refused. Thread-safe.
+ */
+public final class RoomBacklogLimiter {
+    private static final int HEAP_PERCENT = 3;
+    private static final int STANZA_OVERHEAD_BYTES = 512;
+
+    /**
+     * A stanza is always accepted if its sender's queued stanzas stay within this size, even if other senders have used
+     * up the node's budget.
+     */
+    private static final int GUARANTEED_SENDER_BYTES = 8 << 10;
+
+    private static final int GUARANTEED_LEAVING_BYTES = 64 << 10;
+    private static final int BACKPRESSURE_SENDER_BYTES = 256 << 10;
+
+    private final Budget budget;
+    private final Map<String, Long> senders = new ConcurrentHashMap<>();
+
+    public RoomBacklogLimiter(MeterRegistry registry) {
+        this(NodeMemory.heapPercent(HEAP_PERCENT), registry);
+    }
+
+    RoomBacklogLimiter(long limit, MeterRegistry registry) {
+        this.budget = new Budget(Resource.ROOM_REQUESTS, limit, registry);
+    }
+
+    /**
+     * Returns the memory that a waiting stanza occupies. Its content is held twice: in the stanza and in the log
+     * command that is built from it.
+     */
+    private static long weight(Stanza stanza) {
+        return STANZA_OVERHEAD_BYTES + stanza.footprint() + (long) stanza.payload().length;
+    }
+
+    /** Refuses a stanza that does not fit into the backlog. */
+    void admit(Stanza stanza, Endpoint sender) throws RoomException {
+        long weight = weight(stanza);
+        long waiting = senders.getOrDefault(sender.id(), 0L);
+        if (waiting + weight <= GUARANTEED_SENDER_BYTES) {
+            return;
+        }
+        // A sender that keeps sending despite backpressure gets the lowest priority, so it is refused before other
+        // senders.
+        boolean flooding = waiting > BACKPRESSURE_SENDER_BYTES && sender.priority() != Priority.RESERVED;
+        if (budget.admits(weight, flooding ? Priority.UNAUTHENTICATED : sender.priority())) {
+            return;
+        }
+        if (stanza instanceof Presence presence && presence.type() == Presence.Type.UNAVAILABLE) {
+            // A client would not notice that its request to leave a room was refused, so unavailable presence may also
+            // use the memory that is reserved for the highest priority. If that memory is used up too and the sender
+            // has a large backlog, end the sender's session, which removes it from all rooms.
+            if (budget.admits(weight, Priority.RESERVED)
+                    || waiting <= GUARANTEED_LEAVING_BYTES
+                    || sender.priority() == Priority.RESERVED) {
+                return;
+            }
+            sender.closeForOverrun();
+        }
+        budget.recordRefusal();
+        throw new RoomException(
+                Condition.RESOURCE_CONSTRAINT, "too many requests for rooms are waiting; try again later");
+    }
+
+    /**
+     * Counts a stanza against the backlog limits, and defers its acknowledgement, until {@code done} completes. Runs on
+     * the sender's event loop.
+     */
+    void track(Stanza stanza, Endpoint sender, CompletionStage<?> done) {
+        sender.deferAckUntil(done);
+        long weight = weight(stanza);
+        budget.acquire(weight);
+        boolean held = senders.merge(sender.id(), weight, Long::sum) > BACKPRESSURE_SENDER_BYTES;
+        if (held) {
+            sender.pauseReading(done);
+        }
+        done.whenComplete((result, failure) -> {
+            senders.computeIfPresent(sender.id(), (id, bytes) -> bytes == weight ? null : bytes - weight);
+            budget.release(weight);
+            if (held) {
+                sender.resumeReading(done);
+            }
+        });
+    }
+}

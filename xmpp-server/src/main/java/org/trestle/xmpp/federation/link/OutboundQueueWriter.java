@@ -1,0 +1,138 @@
+package org.trestle.xmpp.federation.link;
+
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.TimeUnit;
+import org.trestle.xmpp.federation.session.ServerSession;
+
+/**
+ * Writes a link's queue to one stream, and removes the stanzas that the peer has acknowledged. Without stream management, a
+ * stanza is removed when it is written. Confined to the event loop.
+ */
+final class OutboundQueueWriter {
+    /**
+     * The minimum interval between acknowledgement requests. It is short, because after a crash it is unknown whether
+     * the peer has received the unacknowledged stanzas.
+     */
+    private static final long REQUEST_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+    private final LinkServices services;
+    private final ServerSession session;
+    private final QueueReplicator replicator;
+    private final Deque<QueuedStanza> unsent;
+
+    /** The number of leading stanzas of {@link #unsent} that the standby is known to have. */
+    private int replicated;
+
+    private int unacknowledged;
+    private boolean awaitingStandby;
+    private boolean flushScheduled;
+    private boolean requestScheduled;
+    private boolean unrequested;
+    private boolean stopped;
+    private long requestNanos = System.nanoTime() - REQUEST_INTERVAL_NANOS;
+    private long progressNanos;
+
+    OutboundQueueWriter(LinkServices services, ServerSession session, OutboundQueue queue, QueueReplicator replicator) {
+        this.services = services;
+        this.session = session;
+        this.replicator = replicator;
+        this.unsent = new ArrayDeque<>(queue.stanzas().all());
+        this.progressNanos = services.federation.nanos();
+    }
+
+    void add(QueuedStanza stanza) {
+        if (unsent.isEmpty() && unacknowledged == 0) {
+            progressNanos = stanza.queuedNanos();
+        }
+        unsent.add(stanza);
+        if (!flushScheduled) {
+            flushScheduled = true;
+            services.federation.execute(() -> {
+                flushScheduled = false;
+                write();
+            });
+        }
+    }
+
+    /** Writes as much as the peer accepts. */
+    void write() {
+        if (stopped || !services.cluster.hasValidLease()) {
+            return; // This node's lease has expired, so the standby may already be sending these stanzas.
+        }
+        // On a resumable stream, write a stanza only after the standby has it. On resumption the peer reports only a
+        // count of stanzas, which the standby can interpret only if its replica contains all of them.
+        boolean withhold = replicator.hasReplica() && session.stream().initiated() && session.resumptionId() != null;
+        int written = 0;
+        while (!unsent.isEmpty() && (!withhold || written < replicated) && session.isWritable()) {
+            session.send(unsent.remove().stanza());
+            written++;
+        }
+        replicated = Math.max(0, replicated - written);
+        if (written > 0 && session.isManaged()) {
+            unacknowledged += written;
+            unrequested = true;
+            requestAcknowledgement();
+        } else if (written > 0) {
+            progressNanos = services.federation.nanos();
+            replicator.trim(written);
+        }
+        if (withhold && !awaitingStandby && replicated < unsent.size()) {
+            int more = unsent.size() - replicated;
+            awaitingStandby = true;
+            replicator.whenReplicated(() -> {
+                awaitingStandby = false;
+                replicated = Math.min(unsent.size(), replicated + more);
+                write();
+            });
+        }
+    }
+
+    private void requestAcknowledgement() {
+        if (requestScheduled || !unrequested) {
+            return;
+        }
+        long now = System.nanoTime();
+        long delay = requestNanos + REQUEST_INTERVAL_NANOS - now;
+        if (delay <= 0) {
+            requestNanos = now;
+            unrequested = false;
+            session.requestAcknowledgement();
+        } else {
+            requestScheduled = true;
+            services.federation
+                    .loop()
+                    .schedule(
+                            () -> {
+                                requestScheduled = false;
+                                requestAcknowledgement();
+                            },
+                            delay,
+                            TimeUnit.NANOSECONDS);
+        }
+    }
+
+    void acknowledged(int stanzas) {
+        int count = Math.min(stanzas, unacknowledged);
+        if (count > 0) {
+            unacknowledged -= count;
+            progressNanos = services.federation.nanos();
+            replicator.trim(count);
+        }
+    }
+
+    /** Returns the number of stanzas that were written but not acknowledged. */
+    int unacknowledged() {
+        return unacknowledged;
+    }
+
+    /** Returns how long stanzas have waited without the peer accepting any, or 0 if none are waiting. */
+    long stalledNanos(long now) {
+        return unsent.isEmpty() && unacknowledged == 0 ? 0 : now - progressNanos;
+    }
+
+    /** Writes no further stanzas. */
+    void stop() {
+        stopped = true;
+    }
+}

@@ -1,0 +1,91 @@
+package org.trestle.xmpp.route.bus;
+
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.xmpp.endpoint.Endpoint;
+import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.jid.Jid;
+
+/** A sender on another node, which is paused and resumed with flow control frames. */
+public final class OtherNodeStanzaSource implements StanzaSource {
+    private final RoutingFrameSender link;
+    private final NodeId node;
+    private final Jid address;
+    private final String session;
+    private final Priority priority;
+    private final @Nullable Receipt receipt;
+
+    /**
+     * The data for a delivery receipt: the object that sends it, and the stanza's queue ID and number on the sending
+     * node.
+     */
+    public record Receipt(ComponentReceipts receipts, long queueId, int number) {}
+
+    /**
+     * @param session the sender's session ID, or empty if it has none or it is unknown
+     * @param receipt null if the sending node wants no receipt
+     */
+    public OtherNodeStanzaSource(
+            RoutingFrameSender link,
+            NodeId node,
+            Jid address,
+            String session,
+            Priority priority,
+            @Nullable Receipt receipt) {
+        this.priority = priority;
+        this.link = link;
+        this.node = node;
+        this.address = address;
+        this.session = session;
+        this.receipt = receipt;
+    }
+
+    /**
+     * Returns whether the sender's node expects a delivery receipt for the stanza. Without one, that node resends the
+     * stanza to another connection of the component.
+     */
+    public static boolean isTrackedBySender(Envelope envelope) {
+        return envelope.source() instanceof OtherNodeStanzaSource remote && remote.receipt != null;
+    }
+
+    @Override
+    public void written() {
+        if (receipt != null) {
+            receipt.receipts.written(node, receipt.queueId, receipt.number);
+        }
+    }
+
+    @Override
+    public Priority priority() {
+        return priority;
+    }
+
+    String session() {
+        return session;
+    }
+
+    @Override
+    public void pauseReading(Object holder) {
+        link.flow(node, new Frame.FlowControl(false, address, name(holder)));
+    }
+
+    @Override
+    public void resumeReading(Object holder) {
+        link.flow(node, new Frame.FlowControl(true, address, name(holder)));
+    }
+
+    private static String name(Object holder) {
+        return holder instanceof Endpoint endpoint ? endpoint.id() : holder.toString();
+    }
+
+    @Override
+    public boolean equals(@Nullable Object other) {
+        return other instanceof OtherNodeStanzaSource that && node.equals(that.node) && address.equals(that.address);
+    }
+
+    @Override
+    public int hashCode() {
+        return address.hashCode();
+    }
+}

@@ -1,0 +1,140 @@
+package org.trestle.xmpp.route.bus;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufAllocator;
+import io.netty.util.concurrent.EventExecutor;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.api.ComponentConnectionEntry;
+import org.trestle.cluster.api.NodeBus;
+import org.trestle.cluster.api.NodeId;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.xmpp.endpoint.StanzaSource;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.policy.LocalDomains;
+import org.trestle.xmpp.stanza.Iq;
+import org.trestle.xmpp.stanza.Presence;
+import org.trestle.xmpp.stanza.Stanza;
+
+/**
+ * Sends routing frames to other nodes. All frames of one stream are sent from its event loop, which preserves their
+ * order.
+ */
+public final class RoutingFrameSender {
+
+    /** Identifies a congested link to another node as the reason why a sender is paused. */
+    private record Congestion(NodeId node) {}
+
+    /**
+     * An IQ of up to this size from an anonymous sender is admitted with the priority of an account, so that call
+     * signaling continues on a congested link.
+     */
+    private static final int SMALL_STANZA_BYTES = 8 * 1024;
+
+    private final NodeBus bus;
+    private final LocalDomains domains;
+    private final RouteMeters meters;
+
+    public RoutingFrameSender(NodeBus bus, LocalDomains domains, RouteMeters meters) {
+        this.bus = bus;
+        this.domains = domains;
+        this.meters = meters;
+    }
+
+    /**
+     * Sends a stanza to a node, and returns false if the node is unreachable. While the link is briefly down, a stanza
+     * for a session is buffered. A stanza for a component fails instead, so that the caller can try another connection
+     * of the component immediately.
+     */
+    public boolean send(NodeId node, RecipientMode recipient, @Nullable String endpoint, Envelope envelope) {
+        if (!admits(node, envelope)) {
+            return false;
+        }
+        Stanza stanza = envelope.stanza();
+        ByteBuf frame = FrameCodec.encode(ByteBufAllocator.DEFAULT, routed(recipient, endpoint, envelope));
+        Jid to = stanza.to();
+        boolean isForSession = to != null && domains.test(to.domain());
+        return sent(node, envelope, isForSession ? bus.sendOrQueue(node, frame) : bus.send(node, frame));
+    }
+
+    /** Returns whether the link to a node has room for the stanza at the priority of its sender. */
+    public boolean admits(NodeId node, Envelope envelope) {
+        int size = envelope.stanza().footprint();
+        Priority sender = envelope.priority();
+        boolean signaling =
+                sender == Priority.ANONYMOUS && size <= SMALL_STANZA_BYTES && envelope.stanza() instanceof Iq;
+        return bus.admits(node, size, signaling ? Priority.ACCOUNT : sender);
+    }
+
+    private static Frame.RoutedStanza routed(RecipientMode recipient, @Nullable String endpoint, Envelope envelope) {
+        String session =
+                envelope.stanza() instanceof Presence || envelope.sequenceNumber() != 0 ? envelope.session() : "";
+        return new Frame.RoutedStanza(
+                recipient,
+                envelope.hops(),
+                endpoint,
+                session,
+                envelope.sequenceNumber(),
+                envelope.stanza(),
+                envelope.source() == null ? null : envelope.priority());
+    }
+
+    private boolean sent(NodeId node, Envelope envelope, NodeBus.SendResult result) {
+        if (result == NodeBus.SendResult.UNREACHABLE) {
+            return false;
+        }
+        meters.count(envelope.hops() == 0 ? RouteOutcome.FORWARDED : RouteOutcome.SENT_AFTER);
+        StanzaSource source = envelope.source();
+        if (result == NodeBus.SendResult.CONGESTED && source != null) {
+            Congestion congestion = new Congestion(node);
+            source.pauseReading(congestion);
+            bus.onWritable(node, () -> source.resumeReading(congestion));
+        }
+        return true;
+    }
+
+    /** Returns the event loop that writes the frames sent by the calling thread. */
+    public EventExecutor loop() {
+        return bus.loop();
+    }
+
+    /**
+     * Sends a stanza to a component connection on another node, and asks that node for a delivery receipt (see
+     * {@code ComponentResendQueue}). The stanza is buffered while the link is down.
+     */
+    public boolean send(ComponentConnectionEntry to, Envelope envelope, long queueId, int number) {
+        Frame.RoutedStanza routed = routed(RecipientMode.ONLY, to.connection(), envelope);
+        ByteBuf frame = FrameCodec.encode(ByteBufAllocator.DEFAULT, new Frame.Tracked(queueId, number, routed));
+        return sent(to.node(), envelope, bus.sendOrQueue(to.node(), frame));
+    }
+
+    /** Sends delivery receipts and flushes the link. */
+    void sendReceipts(NodeId node, Frame.Receipts receipts) {
+        bus.sendOrQueue(node, FrameCodec.encode(ByteBufAllocator.DEFAULT, receipts));
+        bus.flush(node);
+    }
+
+    /** Sends a control frame, which is buffered while the link is down. */
+    public void sendControl(NodeId node, ByteBuf frame) {
+        bus.sendOrQueue(node, frame);
+    }
+
+    /**
+     * Leaves a stanza with the node bus until this node is serving again. The bus then passes it to
+     * {@code ReturnedStanzaHandler} for routing.
+     */
+    public boolean keepUntilServing(Frame.RoutedStanza routed) {
+        return bus.holdUntilServing(FrameCodec.encode(ByteBufAllocator.DEFAULT, routed));
+    }
+
+    /**
+     * Sends a flow control frame. Losing one is harmless: a paused sender resumes after a timeout (see
+     * {@code Endpoint}), and a sender that was not paused is asked again.
+     */
+    void flow(NodeId node, Frame.FlowControl flow) {
+        bus.send(node, FrameCodec.encode(ByteBufAllocator.DEFAULT, flow));
+    }
+
+    public void seen(NodeId node, Frame.PresenceSeen seen) {
+        bus.send(node, FrameCodec.encode(ByteBufAllocator.DEFAULT, seen));
+    }
+}

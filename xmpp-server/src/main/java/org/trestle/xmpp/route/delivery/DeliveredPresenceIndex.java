@@ -1,0 +1,190 @@
+package org.trestle.xmpp.route.delivery;
+
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiConsumer;
+import org.jspecify.annotations.Nullable;
+import org.trestle.cluster.budget.Budget;
+import org.trestle.cluster.budget.Priority;
+import org.trestle.xmpp.jid.Jid;
+import org.trestle.xmpp.route.bus.PresenceOrigin;
+
+/**
+ * Records which senders' available presence was delivered to which recipients on this node, indexed in both directions.
+ * The number of entries per audience (a receiving session or component) is bounded. Thread-safe.
+ */
+final class DeliveredPresenceIndex {
+
+    /**
+     * A recipient of presence.
+     *
+     * @param audience the key of the receiving session or component; see
+     *     {@link org.trestle.xmpp.endpoint.Endpoint#audience}
+     * @param to the address to which the presence was sent
+     */
+    record Watcher(String audience, Jid to) {}
+
+    private record ReceivedPresence(PresenceOrigin from, Jid to) {
+        /**
+         * Estimates the heap that this entry occupies in both indexes, in bytes. Short addresses are not counted,
+         * because their objects are shared with the sessions.
+         */
+        int footprint() {
+            int chars = from.jid().toString().length() + to.toString().length();
+            return ENTRY_BYTES + (chars <= SHARED_ADDRESS_CHARS ? 0 : chars * BYTES_PER_ADDRESS_CHAR);
+        }
+    }
+
+    private static final int ENTRY_BYTES = 200;
+    private static final int SHARED_ADDRESS_CHARS = 160;
+    private static final int BYTES_PER_ADDRESS_CHAR = 4;
+
+    /**
+     * A sender whose presence is tracked for fewer than this many recipients is treated as one priority level higher
+     * when an entry is added.
+     */
+    private static final int FEW_ENTRIES = 4;
+
+    private final Map<PresenceOrigin, Set<Watcher>> watchersBySender = new ConcurrentHashMap<>();
+    private final Map<String, Set<ReceivedPresence>> receivedByAudience = new ConcurrentHashMap<>();
+    private final int maxPerAudience;
+    private final Budget budget;
+
+    /** @param maxPerAudience the maximum number of senders whose presence is tracked for one session or component */
+    DeliveredPresenceIndex(int maxPerAudience, Budget budget) {
+        this.budget = budget;
+        this.maxPerAudience = maxPerAudience;
+    }
+
+    /**
+     * Returns whether this sender's presence is already tracked for the recipient, or can be. An anonymous sender that
+     * has {@link #FEW_ENTRIES} or more entries may use only the first half of the recipient's limit.
+     */
+    boolean admits(PresenceOrigin from, Watcher receiver, Priority sender) {
+        ReceivedPresence entry = new ReceivedPresence(from, receiver.to);
+        Set<ReceivedPresence> existing = receivedByAudience.getOrDefault(receiver.audience, Set.of());
+        if (existing.contains(entry)) {
+            return true;
+        }
+        Priority priority =
+                !hasFewEntries(from) ? sender : sender == Priority.ANONYMOUS ? Priority.ACCOUNT : Priority.RESERVED;
+        if (existing.size() >= (priority == Priority.ANONYMOUS ? maxPerAudience / 2 : maxPerAudience)) {
+            return false;
+        }
+        boolean admitted = budget.admits(entry.footprint(), priority);
+        if (!admitted) {
+            budget.recordRefusal();
+        }
+        return admitted;
+    }
+
+    boolean hasFewEntries(PresenceOrigin from) {
+        return watchersBySender.getOrDefault(from, Set.of()).size() < FEW_ENTRIES;
+    }
+
+    /** Adds an entry. Returns false if it is not {@linkplain #admits admitted}. */
+    boolean add(PresenceOrigin from, Watcher receiver, Priority sender) {
+        if (!admits(from, receiver, sender)) {
+            return false;
+        }
+        ReceivedPresence entry = new ReceivedPresence(from, receiver.to);
+        receivedByAudience.compute(receiver.audience, (audience, entries) -> {
+            if (entries == null || !entries.contains(entry)) {
+                budget.acquire(entry.footprint());
+            }
+            return with(entries, entry);
+        });
+        watchersBySender.compute(from, (same, receivers) -> with(receivers, receiver));
+        return true;
+    }
+
+    /** Removes an entry and returns whether it existed. */
+    boolean remove(PresenceOrigin from, Watcher receiver) {
+        removeReceived(from, receiver);
+        Set<Watcher> receivers = watchersBySender.get(from);
+        boolean existed = receivers != null && receivers.contains(receiver);
+        watchersBySender.computeIfPresent(from, (sender, all) -> without(all, receiver));
+        return existed;
+    }
+
+    /** Removes and returns all recipients of this sender's presence. */
+    Set<Watcher> removeSender(PresenceOrigin from) {
+        Set<Watcher> receivers = watchersBySender.remove(from);
+        if (receivers == null) {
+            return Set.of();
+        }
+        for (Watcher receiver : receivers) {
+            removeReceived(from, receiver);
+        }
+        return receivers;
+    }
+
+    private void removeReceived(PresenceOrigin from, Watcher receiver) {
+        ReceivedPresence entry = new ReceivedPresence(from, receiver.to);
+        receivedByAudience.computeIfPresent(receiver.audience, (audience, entries) -> {
+            if (entries.contains(entry)) {
+                budget.release(entry.footprint());
+            }
+            return without(entries, entry);
+        });
+    }
+
+    /** Removes all entries of a receiving session or component. */
+    void removeAudience(String audience) {
+        Set<ReceivedPresence> entries = receivedByAudience.remove(audience);
+        if (entries != null) {
+            for (ReceivedPresence entry : entries) {
+                budget.release(entry.footprint());
+                watchersBySender.computeIfPresent(
+                        entry.from, (sender, receivers) -> without(receivers, new Watcher(audience, entry.to)));
+            }
+        }
+    }
+
+    /** Returns whether presence delivered to this recipient may have gone unrecorded for lack of room. */
+    boolean isFull(String audience) {
+        Set<ReceivedPresence> entries = receivedByAudience.get(audience);
+        return (entries != null && entries.size() >= maxPerAudience) || !budget.admits(ENTRY_BYTES, Priority.ACCOUNT);
+    }
+
+    boolean contains(PresenceOrigin from, Watcher receiver) {
+        Set<Watcher> receivers = watchersBySender.get(from);
+        return receivers != null && receivers.contains(receiver);
+    }
+
+    /** Returns whether the recipient has received the presence of any session of this address. */
+    boolean hasPresenceOf(String audience, Jid from) {
+        Set<ReceivedPresence> entries = receivedByAudience.get(audience);
+        return entries != null
+                && entries.stream().anyMatch(entry -> entry.from.jid().equals(from));
+    }
+
+    /** Returns all tracked senders. The caller uses this to find the addresses of a component that has disconnected. */
+    Set<PresenceOrigin> senders() {
+        return watchersBySender.keySet();
+    }
+
+    /** Passes each entry of a receiving session or component to the callback. */
+    void forEach(String audience, BiConsumer<PresenceOrigin, Jid> fromAndTo) {
+        Set<ReceivedPresence> entries = receivedByAudience.get(audience);
+        if (entries != null) {
+            entries.forEach(entry -> fromAndTo.accept(entry.from, entry.to));
+        }
+    }
+
+    int size() {
+        return watchersBySender.size();
+    }
+
+    private static <T> Set<T> with(@Nullable Set<T> set, T entry) {
+        Set<T> all = set == null ? ConcurrentHashMap.newKeySet(4) : set;
+        all.add(entry);
+        return all;
+    }
+
+    private static <T> @Nullable Set<T> without(Set<T> set, T entry) {
+        set.remove(entry);
+        return set.isEmpty() ? null : set;
+    }
+}

@@ -1,0 +1,137 @@
+package org.trestle.xmpp.server;
+
+import io.micrometer.core.instrument.MeterRegistry;
+import java.security.SecureRandom;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.trestle.auth.accounts.DeletedAccountTombstones;
+import org.trestle.cluster.api.Change;
+import org.trestle.cluster.api.Cluster;
+import org.trestle.cluster.api.NodeRole;
+import org.trestle.cluster.api.Subscription;
+import org.trestle.cluster.api.Tables;
+import org.trestle.cluster.budget.TaskMonitor;
+import org.trestle.cluster.time.Timers;
+import org.trestle.store.Store;
+import org.trestle.xmpp.feature.calls.space.SpaceStore;
+import org.trestle.xmpp.feature.muc.maintenance.AffiliationCleaner;
+import org.trestle.xmpp.feature.pubsub.store.PubSubGrantCleaner;
+import org.trestle.xmpp.feature.pubsub.store.PubSubStore;
+import org.trestle.xmpp.feature.roster.SubscriptionCleaner;
+
+/**
+ * Removes the remaining data of deleted accounts and call bridges (see {@link DeletedAccountTombstones}) in the background, whether
+ * or not XMPP is enabled on this node. The leader starts at once; the other nodes start after a delay, in case the
+ * leader has failed. Thread-safe.
+ */
+public final class TombstoneCleanupTask implements AutoCloseable {
+    static final Duration RETRY_DELAY = Duration.ofSeconds(3);
+
+    private final Cluster cluster;
+    private final Timers timers;
+    private final Executor executor;
+    private final TaskMonitor monitor;
+    private final AffiliationCleaner affiliations;
+    private final DeletedAccountTombstones names;
+    private final List<Subscription> subscriptions;
+
+    /** Set from the moment a run is scheduled until it has finished. */
+    private final AtomicBoolean active = new AtomicBoolean();
+
+    private volatile boolean closed;
+
+    /** Creates the cleanup task. {@code executor} reads all rooms and rosters, so it must not be an event loop. */
+    public TombstoneCleanupTask(
+            Cluster cluster, Store store, Timers timers, Executor executor, MeterRegistry registry) {
+        this.cluster = cluster;
+        this.timers = timers;
+        this.executor = executor;
+        this.monitor = new TaskMonitor("deleted-account-cleanup", registry);
+        Tables tables = cluster.tables();
+        this.affiliations = new AffiliationCleaner(tables, executor);
+        this.names = new DeletedAccountTombstones(
+                tables,
+                executor,
+                List.of(
+                        (keys, deleted) -> affiliations.removeDeleted(deleted),
+                        (keys, deleted) -> new SpaceStore(tables, new SecureRandom()).removeOwners(deleted),
+                        new SubscriptionCleaner(tables, executor)::removeDeleted,
+                        new PubSubGrantCleaner(new PubSubStore(cluster, store, timers), executor),
+                        new StoredDataCleaner(tables, store)));
+        this.subscriptions = List.of(
+                tables.watch(DeletedAccountTombstones.TABLE, (before, after) -> schedule(Duration.ZERO)),
+                tables.watch(DeletedAccountTombstones.MIGRATIONS, (before, after) -> schedule(Duration.ZERO)),
+                cluster.onServing(serving -> schedule(Duration.ZERO)));
+    }
+
+    /** Returns the registry of deleted names, which must be consulted whenever an account or call bridge is created. */
+    public DeletedAccountTombstones names() {
+        return names;
+    }
+
+    private boolean hasWork() {
+        return cluster.tables().image().size(DeletedAccountTombstones.TABLE) > 0 || !names.isTracked();
+    }
+
+    private void schedule(Duration delay) {
+        if (!closed && hasWork() && active.compareAndSet(false, true)) {
+            timers.after(delay, () -> {
+                if (cluster.status().role() == NodeRole.LEADER) {
+                    run();
+                } else {
+                    timers.after(RETRY_DELAY, this::run);
+                }
+            });
+        }
+    }
+
+    private void run() {
+        if (!hasWork()) {
+            monitor.succeeded(); // Another node has finished the cleanup.
+        }
+        if (closed || !cluster.serving() || !hasWork()) {
+            active.set(false);
+            schedule(RETRY_DELAY);
+            return;
+        }
+        monitor.watch(CompletableFuture.supplyAsync(names::cleanAll, executor)
+                        .thenCompose(cleaned -> cleaned)
+                        .thenComposeAsync(cleaned -> removeOrphans(), executor))
+                .whenComplete((done, failure) -> {
+                    if (failure == null) {
+                        active.set(false);
+                        schedule(names.isTracked() ? Duration.ZERO : RETRY_DELAY);
+                    } else {
+                        timers.after(RETRY_DELAY, this::run);
+                    }
+                });
+    }
+
+    /**
+     * Removes the room affiliations of accounts and call bridges that were deleted under an earlier release, which did
+     * not record deletions for cleanup. This runs once, when the feature level shows that no node runs such a release
+     * any more.
+     */
+    private CompletionStage<Void> removeOrphans() {
+        if (names.isTracked() || cluster.level() < Cluster.RESOURCE_LIMITS) {
+            return CompletableFuture.completedFuture(null);
+        }
+        Change marker = Change.of()
+                .put(DeletedAccountTombstones.MIGRATIONS, DeletedAccountTombstones.TRACKED, new byte[0])
+                .build();
+        return affiliations
+                .removeOrphaned(jid -> !names.isTracked() && names.isOrphaned(jid))
+                .thenCompose(done -> cluster.tables().commit(marker))
+                .thenAccept(outcome -> {});
+    }
+
+    @Override
+    public void close() {
+        closed = true;
+        subscriptions.forEach(Subscription::close);
+    }
+}

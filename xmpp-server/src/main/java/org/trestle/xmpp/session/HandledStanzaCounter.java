@@ -1,0 +1,36 @@
+package org.trestle.xmpp.session;
+
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Numbers the stanzas that a client sends, and decides when they count as handled (XEP-0198 4). It is called on the session's event
+ * loop.
+ */
+public interface HandledStanzaCounter {
+    /** Counts the stanza that has just been handled. */
+    void increment();
+
+    /** Returns the sequence number of the stanza being handled. It is never 0, which stands for no number. */
+    int sequenceNumber();
+
+    /** Defers the acknowledgement of the stanza being handled until {@code written} has succeeded or failed. */
+    void deferAckUntil(CompletionStage<?> written);
+
+    /**
+     * Returns whether the handled count that was sent at a resumption on this node included stanzas that are not
+     * committed yet. The client will not resend those. Thread-safe.
+     */
+    boolean hasAcknowledgedEarly();
+
+    /**
+     * Returns whether the session has recently migrated here, so that its client may resend stanzas that the previous node has
+     * already handled.
+     */
+    boolean hasRecentlyMigrated();
+
+    /**
+     * Returns whether the client's room message with this sequence number was committed to the Raft log before the
+     * session moved to this node.
+     */
+    boolean wasCommitted(int sequenceNumber);
+}

@@ -1,0 +1,40 @@
+package org.trestle.xmpp.sm;
+
+import java.time.Duration;
+import java.util.function.Function;
+import java.util.function.LongSupplier;
+import java.util.function.Predicate;
+import org.trestle.xmpp.endpoint.EndpointContext;
+import org.trestle.xmpp.jid.BareJid;
+import org.trestle.xmpp.policy.StreamManagementLimits;
+import org.trestle.xmpp.session.ClientSession;
+import org.trestle.xmpp.session.FailoverRouting;
+import org.trestle.xmpp.session.SessionWakeup;
+import org.trestle.xmpp.session.StreamManager;
+
+/**
+ * Creates the stream management of each session, and holds the dependencies that they share.
+ *
+ * @param position the log index up to which this node has applied the directory
+ * @param needsShortResumption whether the detached sessions of an account must expire early
+ * @param replication creates the replication of a session
+ */
+public record StreamManagerFactory(
+        EndpointContext context,
+        FailoverRouting failover,
+        EndedSessionHandledCounts history,
+        LongSupplier position,
+        Predicate<BareJid> needsShortResumption,
+        SessionWakeup wakeup,
+        Function<ResumableStream, StreamReplication> replication) {
+
+    public StreamManager create(ClientSession session) {
+        return new ResumableStream(session, this);
+    }
+
+    /** Returns the maximum resumption timeout for sessions of this account. */
+    Duration maxResumptionTime(BareJid account) {
+        StreamManagementLimits limits = context.limits().management();
+        return needsShortResumption.test(account) ? limits.briefResumption() : limits.resumption();
+    }
+}

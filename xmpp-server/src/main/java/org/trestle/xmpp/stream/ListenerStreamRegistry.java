@@ -1,0 +1,77 @@
+package org.trestle.xmpp.stream;
+
+import java.util.Set;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
+import org.trestle.net.Admission;
+import org.trestle.net.EventCounters;
+import org.trestle.net.admission.HandshakeGate;
+import org.trestle.net.peer.ConnectionPeer;
+
+/** Admits, tracks and counts the streams of one endpoint, such as a port. Thread-safe. */
+public final class ListenerStreamRegistry {
+    private final EventCounters<Admission.Event> arrivals = new EventCounters<>(Admission.Event.class);
+    private final StreamCounters counters = new StreamCounters();
+    private final Set<StreamCore> open = ConcurrentHashMap.newKeySet();
+    private final Admission admission;
+
+    public ListenerStreamRegistry(StreamLimits limits, HandshakeGate gate) {
+        this.admission = new Admission(limits.maxConnections(), limits.maxUnauthenticatedPerPeer(), arrivals, gate);
+    }
+
+    /** Returns the counters of admitted and refused connections. */
+    public EventCounters<Admission.Event> arrivals() {
+        return arrivals;
+    }
+
+    /** Returns the counters for stream events. */
+    public StreamCounters counters() {
+        return counters;
+    }
+
+    /** Returns the number of open connections. */
+    public int connections() {
+        return admission.connections();
+    }
+
+    /** Admits a connection, or returns null if a limit is reached. See {@link Admission#admit}. */
+    public Admission.@Nullable Ticket admit(ConnectionPeer peer, Runnable close) {
+        return admission.admit(peer, close);
+    }
+
+    /**
+     * Provisionally admits a connection from a load balancer, until its PROXY protocol header reveals the client's
+     * address. See {@link Admission#admitProxy}.
+     */
+    public Admission.@Nullable Ticket admitProxy(ConnectionPeer proxy, Runnable close) {
+        return admission.admitProxy(proxy, close);
+    }
+
+    /**
+     * Registers the stream of an admitted connection. Returns false if the endpoint has closed in the meantime; the
+     * caller must then end the stream.
+     */
+    public boolean add(StreamCore stream) {
+        open.add(stream);
+        return !admission.closed();
+    }
+
+    public void remove(StreamCore stream) {
+        open.remove(stream);
+    }
+
+    /** Closes all open streams, but continues to admit new ones. */
+    public void closeStreams(StreamError error) {
+        for (StreamCore stream : open) {
+            stream.later(() -> stream.shutDown(error));
+        }
+    }
+
+    /** Stops admitting connections and closes all streams. Completes when the last connection has closed. */
+    public CompletionStage<Void> close(StreamError error) {
+        CompletionStage<Void> empty = admission.close();
+        closeStreams(error);
+        return empty;
+    }
+}
