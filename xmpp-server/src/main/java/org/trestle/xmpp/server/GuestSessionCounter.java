@@ -26,6 +26,17 @@ final class GuestSessionCounter implements AutoCloseable {
             }
 
             @Override
+            public void suspended(Binding before, Binding after) {
+                sessions.remove(before.session());
+            }
+
+            @Override
+            public void moved(Binding before, Binding after) {
+                sessions.remove(before.session());
+                bound(after);
+            }
+
+            @Override
             public void unbound(Binding binding, Directory.Cause cause) {
                 sessions.remove(binding.session());
             }
