@@ -52,7 +52,7 @@ public record NetLimits(
      * Returns a copy with new values for {@code maxUnauthenticated} and {@code bufferBytes}, the two limits that depend
      * on the available memory.
      */
-    public NetLimits withMemory(int unauthenticated, long buffers) {
+    public NetLimits withMemory(int maxUnauthenticated, long bufferBytes) {
         return new NetLimits(
                 maxConnections,
                 maxConnectionsPerAddress,
@@ -62,8 +62,8 @@ public record NetLimits(
                 writeBufferBytes,
                 maxDtlsHandshakes,
                 dtlsHellosPerSecond,
-                unauthenticated,
-                buffers);
+                maxUnauthenticated,
+                bufferBytes);
     }
 
     public NetLimits {

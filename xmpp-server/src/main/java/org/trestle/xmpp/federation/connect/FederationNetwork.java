@@ -14,8 +14,8 @@ public interface FederationNetwork {
 
     /**
      * Returns the targets of {@code _xmpps-server} and {@code _xmpp-server} in the order in which to try them (XEP-0368 3),
-     * or the domain itself if it has no SRV records. The list is empty if the domain declares that it has no service. The
-     * stage fails if no resolver answers.
+     * or the domain itself if it has no SRV records. The list is empty if the domain declares that it has no service. A
+     * failed SRV query counts as an empty answer (RFC 6120 3.2.1).
      */
     CompletionStage<List<Target>> targets(String domain);
 

@@ -164,7 +164,7 @@ final class ComponentReconnectBuffer implements Directory.Listener {
             Integer count = bouncedCounts.remove(domain);
             if (count != null) {
                 LOG.warn(
-                        "component={} has had no connection for {} s: {} stanzas for it were returned to "
+                        "component={} did not reconnect within {} s, or its buffer was full: {} stanzas for it were returned to "
                                 + "their senders; a second connection to another node would prevent this",
                         domain,
                         RECONNECT_TIMEOUT_SECONDS,
