@@ -78,8 +78,8 @@ final class JidParser {
     }
 
     /**
-     * Applies the OpaqueString profile (RFC 7622 3.4), but also allows some further characters that occur in personal
-     * names.
+     * Returns the canonical form of a resourcepart. It applies the OpaqueString profile (RFC 7622 3.4), extended by
+     * some characters that occur in personal names.
      */
     static String resource(String part) {
         requireLength(part, "resource");

@@ -16,7 +16,7 @@ import org.trestle.xmpp.jid.Jid;
  * domains. A lookup costs one volatile read.
  */
 public final class LocalDomains implements Predicate<String>, AutoCloseable {
-    /** The replicated table. */
+    /** The name of the replicated table whose keys are the hosted domains. */
     public static final String TABLE = "domains";
 
     private final Tables tables;

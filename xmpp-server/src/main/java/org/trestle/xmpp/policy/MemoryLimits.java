@@ -12,7 +12,7 @@ import org.trestle.cluster.budget.NodeMemory;
  * @param presence heap for the record of which recipient has seen which sender's presence
  */
 public record MemoryLimits(long sessions, long output, long replicas, long routing, long presence) {
-    /** The limits that follow from the memory of this JVM. */
+    /** The default limits, which are fixed percentages of this JVM's heap and direct memory. */
     public static final MemoryLimits DEFAULT = new MemoryLimits(
             NodeMemory.heapPercent(8),
             NodeMemory.directPercent(18),
@@ -21,8 +21,8 @@ public record MemoryLimits(long sessions, long output, long replicas, long routi
             NodeMemory.heapPercent(3));
 
     /**
-     * The largest queue that is considered normal for a healthy peer. A queue of at most this size may also use the
-     * part of a memory budget that is otherwise reserved for high-priority peers.
+     * The largest stanza queue that is considered normal for a healthy peer, in bytes. Part of each memory budget is
+     * reserved for high-priority peers, but any peer may use that part while its queue is at most this size.
      */
     public static final int SMALL_BACKLOG_BYTES = 64 * 1024;
 }

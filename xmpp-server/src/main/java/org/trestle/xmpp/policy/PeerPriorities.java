@@ -54,8 +54,8 @@ public final class PeerPriorities {
     }
 
     /**
-     * Derives a stanza's priority from its {@code from} address, for stanzas that are routed without their sending
-     * connection. That happens to a user's message when a room forwards it, or when it is rerouted because its first
+     * Returns the priority of a stanza whose sending connection is unknown, based on its {@code from} address. The
+     * connection is unknown when a room forwards a user's message, or when a message is rerouted because its first
      * recipient has gone. Returns null if the stanza counts as sent by the server itself.
      */
     public @Nullable Priority ofUnknownSender(Stanza stanza) {

@@ -21,8 +21,8 @@ public record SessionCapacity(int sessions, int anonymousPerAddress, int concurr
     private static final int DIRECT_BYTES_PER_SESSION = 10 << 10;
 
     /**
-     * The memory limit of the replicated state grows with the heap only up to this heap size. Sessions therefore get a
-     * larger share of any heap beyond it.
+     * The heap size above which sessions get a larger share of the heap. Memory beyond this size is free for them,
+     * because the memory limit of the replicated state stops growing at this size.
      */
     private static final long LARGE_HEAP_BYTES = 2L << 30;
 

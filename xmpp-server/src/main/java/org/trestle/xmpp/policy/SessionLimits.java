@@ -46,7 +46,7 @@ public record SessionLimits(
             Duration.ofSeconds(120),
             Duration.ofSeconds(30));
 
-    /** Uses the default limits for stream management. */
+    /** Creates session limits with the default limits for stream management. */
     public SessionLimits(
             int maxSessions,
             int maxDirected,
@@ -68,7 +68,10 @@ public record SessionLimits(
                 StreamManagementLimits.DEFAULT);
     }
 
-    /** Uses the memory limits that follow from the size of the heap. */
+    /**
+     * Creates session limits with the default memory limits and session capacity, which are derived from the memory of
+     * this JVM.
+     */
     public SessionLimits(
             int maxSessions,
             int maxDirected,

@@ -15,7 +15,7 @@ import org.trestle.cluster.api.Tables;
  * @param name the key of the row
  */
 public record Setting<T>(String name, Function<String, @Nullable T> read, Function<T, String> write) {
-    /** The replicated table. */
+    /** The name of the replicated table that stores the settings, one per row. */
     public static final String TABLE = "settings";
 
     /** The primary domain. Call bridges connect as its subdomains. */

@@ -34,8 +34,8 @@ import org.trestle.xmpp.stream.StreamError;
  */
 public final class FailoverCoordinator implements Directory.Listener {
     /**
-     * How long the senders' nodes buffer stanzas for a session of a failed node. After that, the standby adopts the
-     * session.
+     * How long the standby node waits for the client of a failed node to resume its session, before it adopts the
+     * session itself. Meanwhile, stanzas for the session are buffered on their senders' nodes.
      */
     private static final Duration ADOPTION_DELAY = Duration.ofSeconds(10);
 
@@ -50,8 +50,9 @@ public final class FailoverCoordinator implements Directory.Listener {
     private final List<Subscription> subscriptions;
 
     /**
-     * Whether this node has started serving at least once. Until then it is replaying old log entries, about sessions
-     * whose replicas it lost when it restarted.
+     * Whether this node has started serving at least once. Before that, the log entries that it applies are old ones,
+     * which it replays at startup. It has no replicas for the sessions in those entries, because replicas do not
+     * survive a restart.
      */
     private volatile boolean hasServed;
 
@@ -132,8 +133,9 @@ public final class FailoverCoordinator implements Directory.Listener {
             session.suspend();
             // No stream error is sent, because it would make the client forget its resumption ID.
             session.dropConnection();
-            // Close the local session unless it has been assigned back to this node, which happens if this node has
-            // recovered from fencing. In that case the session is resumed from this local state instead of a replica.
+            // Close the local session object, unless the failover has assigned the session back to this node. That
+            // happens if this node has already recovered from fencing. The client then resumes from this object instead
+            // of from a replica.
             if (!isAssignedHere || !(session.isResumable() || session.isRestoring())) {
                 session.onLoop(session::closeAfterMigration);
             }
@@ -185,7 +187,10 @@ public final class FailoverCoordinator implements Directory.Listener {
         }
     }
 
-    /** Returns whether this node has a replica of the session, or the session itself from before it was fenced. */
+    /**
+     * Returns whether this node has the state that is needed to continue a session. The state is either a replica, or
+     * the local session object, which still exists if this node was fenced and has recovered.
+     */
     private boolean hasState(String id) {
         return store.hasReplica(id)
                 || (endpoints.get(id) instanceof ClientSession session

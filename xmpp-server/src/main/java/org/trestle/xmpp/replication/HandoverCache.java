@@ -36,7 +36,7 @@ final class HandoverCache {
         this.maxFetchedBytes = maxFetchedBytes;
     }
 
-    /** Returns the future that is completed with the encoded session state for this move. */
+    /** Returns the future for the encoded session state that belongs to a move ID, and creates it if necessary. */
     CompletableFuture<byte[]> state(String move) {
         synchronized (lock) {
             return entries.computeIfAbsent(

@@ -32,7 +32,9 @@ final class ReplicaRecovery {
     private final Budget budget;
     private final Timers timers;
 
-    /** The directory entries of the sessions that have no replica here, by session. */
+    /**
+     * The sessions whose replica was evicted and must be requested again. Maps each session ID to its directory entry.
+     */
     private final Map<String, Binding> missing = new ConcurrentHashMap<>();
 
     private final AtomicBoolean scheduled = new AtomicBoolean();
@@ -81,8 +83,8 @@ final class ReplicaRecovery {
     }
 
     /**
-     * Requests a new replica. A failed request is retried in the next round, for as long as the session stays on its
-     * node.
+     * Asks a node to send new replicas of these sessions. If the request fails, it is retried later for the sessions
+     * that are still on that node.
      */
     private void request(NodeId node, List<Binding> sessions) {
         List<String> ids = sessions.stream().map(Binding::session).toList();

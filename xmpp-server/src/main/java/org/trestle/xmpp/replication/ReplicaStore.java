@@ -34,7 +34,10 @@ final class ReplicaStore implements Endpoints.Replicas {
     static final int DELETE = 0;
     static final int SNAPSHOT = 1;
 
-    /** How long the state of a moved session is kept for a late request. */
+    /**
+     * How long this node keeps the state of a session that has moved away, so that the session's new node can still
+     * fetch it.
+     */
     static final Duration HANDOVER_RETENTION = Duration.ofSeconds(30);
 
     private static final String MOVE_ID_SEPARATOR = " at ";
@@ -63,7 +66,11 @@ final class ReplicaStore implements Endpoints.Replicas {
 
     private volatile boolean closed;
 
-    /** @param limits bound the stanzas that one replica may queue */
+    /**
+     * Creates an empty store.
+     *
+     * @param limits the limits on the number and size of the stanzas that are queued in one replica
+     */
     ReplicaStore(
             Cluster cluster,
             Endpoints endpoints,
@@ -136,9 +143,9 @@ final class ReplicaStore implements Endpoints.Replicas {
     }
 
     /**
-     * Handles a replica that this node has discarded. If the session's own node was lost and the session is waiting for
-     * takeover here, no other copy exists, so the session is ended and its unacknowledged stanzas are rerouted.
-     * Otherwise a new replica is requested later.
+     * Handles a replica that this node has discarded. Normally, a new replica is requested later. If the session's node
+     * was lost and the session is waiting for takeover here, the replica was its only remaining state. The session is
+     * then ended, and its unacknowledged stanzas are rerouted.
      */
     private void onDiscarded(String session, SessionReplica replica) {
         Binding binding = binding(replica, session);
@@ -175,9 +182,9 @@ final class ReplicaStore implements Endpoints.Replicas {
     }
 
     /**
-     * Returns the ID of the session move in the log entry that is being applied. The new node uses it to fetch the
-     * session's state from the previous node. While the cluster runs at the feature level of an earlier release, the ID
-     * is just the session ID.
+     * Returns the ID under which a session's new node fetches its state from the previous node. Must be called while
+     * the log entry that moves the session is being applied. The ID consists of the session ID and that entry's log
+     * index. While the cluster is compatible with an earlier release, it is the session ID alone.
      */
     String moveId(String session) {
         return cluster.level() >= Cluster.LEVEL_DURABLE_STANDBY
@@ -186,16 +193,17 @@ final class ReplicaStore implements Endpoints.Replicas {
     }
 
     /**
-     * Returns the encoded state of a session that is moving away from this node. A move ID that is just the session ID
-     * can be fetched only once, because a later move of that session has the same ID.
+     * Returns the encoded state of a session that is moving away from this node. If {@code moveId} is only a session
+     * ID, without a log index, the state can be fetched only once. A later move of that session uses the same ID and
+     * must not get stale state.
      */
     CompletionStage<byte[]> handoverState(String moveId) {
         return handovers.fetch(moveId, moveId.contains(MOVE_ID_SEPARATOR));
     }
 
     /**
-     * Returns the future that is completed with the state of a moving session. The new node may ask for the state
-     * before or after this node has applied the move.
+     * Returns the future for the encoded state of a session that is moving away from this node. A future is used
+     * because the new node may ask for the state before this node has applied the move's log entry.
      */
     private CompletableFuture<byte[]> handoverFuture(String moveId) {
         return handovers.state(moveId);
@@ -233,8 +241,9 @@ final class ReplicaStore implements Endpoints.Replicas {
         String moveId = moveId(session);
         NodeId source = sources.get(session);
         int committed = endpoints.lastCommitted(session);
-        // Take the state from the local session if the session was running on this node. That includes a session that
-        // awaits takeover because this node was fenced, if this node has recovered and still has it.
+        // If the session was running on this node, hand over the state of the local session object. This also applies
+        // to a session that awaits takeover because this node was fenced, provided that this node has recovered and
+        // still has the object.
         if (endpoints.get(session) instanceof ClientSession local
                 && (!before.waiting() || cluster.self().equals(source))) {
             endpoints.inLogOrder(local, () -> local.lifecycle().whenRestored(() -> handOver(moveId, local, committed)));

@@ -32,7 +32,7 @@ final class ReplicaTable {
         final SessionReplica replica;
         final Priority priority;
 
-        // Guarded by the monitor of the replica.
+        // The bytes charged to the memory budget, and whether the entry was removed. Guarded by the replica's monitor.
         long charged;
         boolean removed;
 

@@ -26,7 +26,7 @@ import org.trestle.xmpp.stanza.Stanza;
  * standby has acknowledged it. It also owns the session's duplicate filter. Confined to the session's event loop.
  */
 final class ReplicaWriter implements StreamReplication {
-    /** The duplicate filter keeps this many senders while the node is short of memory. */
+    /** The number of senders to which the duplicate filter is trimmed while the node is short of memory. */
     private static final int SENDERS_UNDER_PRESSURE = 64;
 
     private enum Mode {
@@ -37,15 +37,15 @@ final class ReplicaWriter implements StreamReplication {
          * checked for duplicates once the state is there.
          */
         AWAITING_REPLICA,
-        /** Changes are replicated whenever this node has a standby. */
+        /** The session's changes are replicated whenever this node has a standby node. */
         ACTIVE,
         /** Replication is interrupted for lack of memory. It restarts when few stanzas are queued for the session. */
         PAUSED
     }
 
     /**
-     * A stanza from a non-resumable local sender, which will not resend it after a failure. Until the standby node
-     * acknowledges the stanza, this node has the only copy.
+     * An outbound stanza that exists only on this node until the standby node acknowledges it. Its sender is on this
+     * node and is not resumable, so it will not resend the stanza after a failure.
      */
     private record SoleCopy(Stanza stanza, String sequenceId, int sequenceNumber) {}
 
@@ -111,8 +111,8 @@ final class ReplicaWriter implements StreamReplication {
     }
 
     /**
-     * Deletes the session's replica on the standby node. Replication restarts when few stanzas are queued for the
-     * session.
+     * Pauses replication and deletes the session's replica on the standby node. Replication restarts once the session's
+     * queue of unacknowledged stanzas is short.
      */
     void pause() {
         if (mode == Mode.ACTIVE) {
@@ -305,7 +305,10 @@ final class ReplicaWriter implements StreamReplication {
                 lastIndexInEntry);
     }
 
-    /** Continues from a replica, and queues the buffered stanzas that the replica does not already contain. */
+    /**
+     * Restores the duplicate filter and the log position from the replica of a migrated session. Then queues the
+     * stanzas that were buffered during the migration, except for duplicates.
+     */
     void restore(SessionReplica replica) {
         mode = Mode.OFF;
         duplicateFilter = replica.duplicateFilter();

@@ -17,8 +17,10 @@ final class ReplicationBarrier {
     private final AtomicBoolean running = new AtomicBoolean();
 
     /**
-     * @param round asks the other nodes for an acknowledgement, and runs its argument when they have acknowledged
-     *     everything that was sent before
+     * Creates a barrier.
+     *
+     * @param round performs one round trip to the other nodes. It runs the callback that it is given once those nodes
+     *     have acknowledged everything that this node had sent before.
      */
     ReplicationBarrier(Consumer<Runnable> round) {
         this.round = round;

@@ -34,7 +34,10 @@ final class ReplicationBatcher {
     private boolean ackAwaited;
     private long sentBytes;
 
-    /** The initial capacity of the next batch, estimated from the previous one, because growing a buffer copies it. */
+    /**
+     * The initial capacity of the next batch's buffer. It is estimated from the size of the previous batch, which
+     * avoids the copying that growing a buffer needs.
+     */
     private int expectedBytes = MIN_BUFFER_BYTES;
 
     /** @param onSendFailed called when a frame could not be sent, which leaves the standby's replicas incomplete */

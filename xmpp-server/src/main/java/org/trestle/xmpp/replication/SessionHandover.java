@@ -79,8 +79,8 @@ public final class SessionHandover {
     private final Map<NodeId, Long> refusedAt = new ConcurrentHashMap<>();
 
     /**
-     * The sessions of lost nodes whose only replica is on this node. They must move to a peer before this node stops,
-     * or they end.
+     * The sessions of failed nodes that await takeover by this node, which has their only replica. They end unless
+     * another node adopts them before this node stops.
      */
     private final Map<String, Binding> orphaned = new ConcurrentHashMap<>();
 
@@ -183,7 +183,10 @@ public final class SessionHandover {
         });
     }
 
-    /** Offers the sessions of lost nodes to peers, and checks whether moved sessions have been restored. It is called a few times per second. */
+    /**
+     * Asks other nodes to adopt the sessions of failed nodes whose replicas are here. Also checks whether the sessions
+     * that have moved away have been restored on their new nodes. Called a few times per second.
+     */
     public void step() {
         orphaned.values().removeIf(binding -> !isUnchanged(binding));
         for (Binding binding : orphaned.values()) {
@@ -242,7 +245,7 @@ public final class SessionHandover {
                 .toList();
     }
 
-    /** Returns the number of sessions of lost nodes that this node still holds. */
+    /** Returns the number of sessions of failed nodes that still await takeover by this node. */
     public int orphanedCount() {
         return (int) orphaned.values().stream().filter(this::isUnchanged).count();
     }

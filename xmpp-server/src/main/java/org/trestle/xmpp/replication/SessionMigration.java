@@ -44,8 +44,9 @@ final class SessionMigration implements RemoteResumption {
     private static final Duration QUERY_INTERVAL = Duration.ofMillis(250);
 
     /**
-     * If the session's previous node is still running, it forwards the stanzas that other nodes sent to it before they
-     * learned of the move. Restoring the session is delayed this long, so that those stanzas can be put in order.
+     * How long the restoration of a migrated session is delayed while its previous node is still running. Other nodes
+     * may have sent stanzas to that node before they learned of the move. The delay lets these stanzas be forwarded
+     * here and sorted into order.
      */
     private static final int IN_FLIGHT_GRACE_MILLIS = 150;
 
@@ -156,7 +157,7 @@ final class SessionMigration implements RemoteResumption {
         restore.run();
         if (session.isSuperseded()) {
             session.dropConnection();
-            // This node was fenced during the move. It keeps the session for the client's next attempt.
+            // This node was fenced while the session was moving here. Keep the session, and let the client retry.
             return new ResumeResult.NotNow();
         }
         sessions.context().meters().resumed();
@@ -239,15 +240,15 @@ final class SessionMigration implements RemoteResumption {
     }
 
     /**
-     * Registers a session that the log has moved to this node, and fetches its state.
+     * Registers a session that a Raft log entry has moved to this node, and fetches its state from the previous node.
      *
      * @param isReplay whether this node is replaying old log entries at startup
      */
     void movedHere(Binding before, Binding after, boolean isReplay) {
         if (!isIncoming(after.session()) && !isReplay && cluster.bus().loop() instanceof EventLoop loop) {
-            // No migration is waiting for this move: its log entry was committed after this node's request had timed
-            // out, possibly while this node is fenced. Restore the session without a connection; the client will retry
-            // its resumption.
+            // This node requested the move, but stopped waiting for it: the request timed out before its log entry was
+            // committed. This node may even be fenced by now. Restore the session without a connection, so that the
+            // client can retry its resumption.
             migrate(new DetachedStream(loop), after, null, () -> CompletableFuture.completedFuture(Optional.of(after)));
         }
         IncomingSession now = incoming.get(after.session());

@@ -33,8 +33,9 @@ final class SessionReplica {
     private static final int ABSENT = 6;
 
     /**
-     * The record type for stanzas that were removed from the queue without being sent. It is written only for sleeping
-     * sessions, which require feature level 5.
+     * The type of the replication record that removes unsent stanzas from the queue. It is written only for
+     * disconnected sessions whose client can be woken, for example by a push notification. Such sessions require
+     * cluster feature level 5.
      */
     private static final int REMOVED = 16;
 
@@ -44,7 +45,10 @@ final class SessionReplica {
     private static final int STANZA_OVERHEAD_BYTES = 32;
     private static final int PRESENT_OVERHEAD_BYTES = 152;
 
-    /** A stanza that every node derives from the replicated log and delivers to its own sessions. */
+    /**
+     * A stanza that results from a Raft log entry, such as a room message, with its position in the log. Every node
+     * computes such stanzas and delivers them to its own sessions.
+     */
     private record LogStanza(long logIndex, int indexInEntry, Stanza stanza, boolean copy, int sharedBytes) {
         boolean isAfter(long otherLogIndex, int otherIndexInEntry) {
             return logIndex > otherLogIndex || (logIndex == otherLogIndex && indexInEntry > otherIndexInEntry);
@@ -60,8 +64,8 @@ final class SessionReplica {
     private long bytes;
 
     /**
-     * The part of {@link #bytes} that consists of payloads shared with another replica. It is counted in that replica's
-     * footprint, not in this one's.
+     * The size of the queued payloads that this replica shares with another replica. They are included in
+     * {@link #bytes}, but only the other replica counts them in its memory footprint.
      */
     private long sharedBytes;
 
@@ -225,9 +229,9 @@ final class SessionReplica {
     }
 
     /**
-     * Queues a stanza for the session that was derived from a Raft log entry. The stanza is removed when the session's
-     * node reports that it has sent it. If that node fails, the remaining stanzas are those that the client still
-     * needs.
+     * Queues a stanza that results from a Raft log entry, such as a room message. It stays queued until the session's
+     * node reports that it has sent the stanza to the client. If that node fails, the queue therefore contains the
+     * stanzas that the client still needs.
      *
      * @param shared whether another replica holds the same payload and already counts its memory
      * @return false if the stanzas queued for the client exceed the limits
@@ -249,7 +253,10 @@ final class SessionReplica {
         return fromLog.size() + unacknowledged.size() <= limits.stanzas() && bytes <= limits.bytes();
     }
 
-    /** Stops queuing stanzas from the log, because the session's new node delivers them itself. */
+    /**
+     * Stops queuing the stanzas that result from Raft log entries. Called when the session has moved, because its new
+     * node then delivers such stanzas itself.
+     */
     void stopFollowingLog() {
         followsLog = false;
     }

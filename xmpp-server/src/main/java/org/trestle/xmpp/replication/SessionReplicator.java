@@ -71,7 +71,11 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
     private volatile boolean draining;
     private volatile boolean failoverPossible;
 
-    /** @param limits bound the stanzas that one replica may queue */
+    /**
+     * Creates the replicator, and registers its handlers for requests from other nodes.
+     *
+     * @param limits the limits on the number and size of the stanzas that are queued in one replica
+     */
     public SessionReplicator(
             Cluster cluster,
             Endpoints endpoints,
@@ -94,8 +98,9 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         cluster.rpc().register(FETCH_SUBJECT, move -> store.handoverState(text(move)));
         cluster.rpc().register(HOSTS_SUBJECT, session -> {
             if (!cluster.hasValidLease()) {
-                // Refuse to hand the session over without a lease. Stanzas that other nodes have sent to it may not
-                // have arrived, and those nodes reroute them only after the cluster has declared this node lost.
+                // Fail the request, so that the session does not move while this node has no valid lease. This node may
+                // have missed stanzas for the session, and their senders' nodes reroute them only after the cluster has
+                // declared this node lost.
                 return CompletableFuture.failedFuture(
                         new IllegalStateException("this node has no valid lease and cannot hand over sessions"));
             }
@@ -211,7 +216,10 @@ public final class SessionReplicator implements NodeReplicationStatus, AutoClose
         });
     }
 
-    /** Schedules a full replication after the bus has refused a frame, because the replicas are now incomplete. */
+    /**
+     * Schedules new snapshots of all sessions for the standby node. Called when a replication frame could not be sent,
+     * which has left the standby's replicas incomplete.
+     */
     private void scheduleResync() {
         if (resyncScheduled.compareAndSet(false, true)) {
             timers.after(RETRY_DELAY, () -> {

@@ -65,7 +65,8 @@ final class SessionSnapshots {
         session.attributes().put(SessionAttribute.MOTD_SENT, state.motdSent());
         session.presenceState().restore(state.presence(), state.directed(), binding);
 
-        // If this node was fenced during the move, the session stays detached and the client retries.
+        // If this node was fenced while the session was moving here, ignore the client's count. The session then stays
+        // without a connection, and the client retries its resumption.
         Integer clientCount = isSuspended(session) ? null : acknowledged;
         ResumableStream stream = ResumableStream.of(session);
         stream.inbound().restore(state.uncounted(), replica.handled(), replica.committed());

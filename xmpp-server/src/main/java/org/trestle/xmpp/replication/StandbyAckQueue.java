@@ -10,16 +10,17 @@ import java.util.function.Supplier;
 import org.trestle.cluster.time.Timers;
 
 /**
- * Queues the tasks of one event loop until the standby node has acknowledged the replication records that precede them.
- * If the standby stops answering, the queue checks whether this node can still commit a log entry. If it can, this node
- * is on the side of the quorum, and the tasks run without the acknowledgement. Confined to that event loop.
+ * Delays tasks until the standby node has acknowledged the replication records that were sent before them. If the
+ * standby stops answering, this node checks that it still has a quorum by committing a log entry. If the commit
+ * succeeds, the tasks run without the acknowledgement. Each event loop has its own instance, which is confined to it.
  */
 final class StandbyAckQueue {
     private static final Duration CHECK_INTERVAL = Duration.ofMillis(200);
 
     /**
-     * How many periodic checks to wait for an acknowledgement from a standby that still sends other traffic. The total
-     * wait is longer than the transport needs to replace a stuck connection.
+     * The number of periodic checks after which this node stops waiting for an acknowledgement from a standby node that
+     * is otherwise responsive. These checks take longer in total than the transport needs to replace a stuck
+     * connection.
      */
     private static final int MAX_CHECKS_WITHOUT_ACK = 25;
 

@@ -8,8 +8,8 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Message;
 
 /**
- * The two paths on which a cluster delivers messages: through the Raft log, for messages that the recipient archives,
- * or directly between nodes.
+ * Decides how a message is delivered within the cluster. A message that its recipient archives goes through the Raft
+ * log, and any other message is sent directly to the recipient's node.
  */
 record ClusterDeliveryPaths(Cluster cluster, RouteHooks hooks) implements DeliveryPaths {
     @Override

@@ -24,7 +24,10 @@ public interface CommittedMessage {
     @Nullable
     BareJid recipient();
 
-    /** Returns whether the sender is a local session, so that the other resources of its account get carbon copies. */
+    /**
+     * Returns whether the sender's other resources must get carbon copies of this message. That is the case if the
+     * sender is a client of this server.
+     */
     boolean hasSentCarbons();
 
     /**

@@ -30,7 +30,10 @@ final class CommittedMessageRouter {
         this.dispatcher = dispatcher;
     }
 
-    /** Returns false if the message has a recipient, but none of the recipient's sessions can receive it. */
+    /**
+     * Delivers an archived message and its carbon copies. Returns false if the message must be delivered to an account,
+     * but none of that account's sessions can receive it.
+     */
     boolean route(CommittedMessage logged) {
         BareJid recipient = logged.recipient();
         boolean received = recipient == null || routeToRecipient(logged, recipient);
@@ -46,8 +49,8 @@ final class CommittedMessageRouter {
     private boolean routeToRecipient(CommittedMessage logged, BareJid account) {
         List<Binding> bindings = directory.bindings(account.toString());
         if (logged.isStoredOffline()) {
-            // Send only carbon copies, and only to sessions that do not receive offline messages. A session that has
-            // become available in the meantime gets the message from offline storage.
+            // The message is in offline storage, from where sessions with a non-negative priority get it, even if they
+            // have only just become available. Send carbon copies to the other sessions only.
             copy(
                     logged,
                     account,

@@ -7,7 +7,7 @@ import org.trestle.xmpp.stanza.Stanza;
 
 /** A feature that serves domains of its own, such as multi-user chat. */
 public interface DomainService {
-    /** A service without domains. */
+    /** The empty service, which serves no domain. */
     DomainService NONE = new DomainService() {
         @Override
         public boolean serves(String domain) {

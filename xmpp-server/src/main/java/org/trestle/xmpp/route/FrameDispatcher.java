@@ -61,7 +61,7 @@ final class FrameDispatcher {
         this.meters = meters;
     }
 
-    /** Starts receiving frames. */
+    /** Starts to receive frames from the node bus, including late frames from nodes that have been declared lost. */
     void start(NodeBus bus) {
         bus.receiveLate((node, bytes) -> dispatch(node, bytes, true));
         bus.receive((node, bytes) -> dispatch(node, bytes, false));
@@ -70,9 +70,9 @@ final class FrameDispatcher {
     /**
      * Passes a frame to its handler.
      *
-     * @param senderLost whether the sending node has been declared lost. Its stanzas are then dropped to avoid
-     *     duplicates: that node reroutes them as undelivered if it is still running, and otherwise its clients resend
-     *     them. Its replication records and delivery receipts are still processed.
+     * @param senderLost whether the sending node has been declared lost. Its replication records and delivery receipts
+     *     are still processed, but its stanzas are dropped because they will be sent again. If that node is still
+     *     running, it reroutes them; otherwise its clients resend them.
      */
     private void dispatch(NodeId node, ByteBuf bytes, boolean senderLost) {
         if (FrameType.isReplication(bytes)) {

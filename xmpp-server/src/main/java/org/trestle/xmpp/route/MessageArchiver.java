@@ -9,11 +9,11 @@ import org.trestle.xmpp.stanza.Message;
 /** The routing stage that archives messages (XEP-0313). It runs on the sender's event loop, after the filters. */
 public interface MessageArchiver {
     /**
-     * Which deliveries of a message the archiver performs instead of the router. It performs them through
-     * {@link CommittedMessageRouter} when the message's log entry is applied.
+     * Tells the router which deliveries of a message it must skip because the archiver performs them. The archiver does
+     * so through {@link CommittedMessageRouter}, when the message's Raft log entry is applied.
      */
     enum Takeover {
-        /** The message is not archived. */
+        /** The message is not archived, so the router delivers it and its carbon copies. */
         NONE,
         /**
          * Only the sender's account archives the message. The archiver sends the sender's carbon copies, and the router
@@ -32,7 +32,8 @@ public interface MessageArchiver {
 
     /**
      * Returns whether the recipient's account would archive the message, in which case {@link #archive} returns
-     * {@link Takeover#ALL}. The message's {@code from} and {@code to} may still be unset.
+     * {@link Takeover#ALL}. This may be called before the message's {@code from} and {@code to} attributes have been
+     * set.
      */
     boolean isArchivedByRecipient(Message message, Jid from, Priority sender);
 

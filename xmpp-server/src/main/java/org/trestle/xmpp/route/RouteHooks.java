@@ -45,12 +45,15 @@ public final class RouteHooks {
         Message sanitized(Message message, BareJid account);
 
         /**
-         * Adds a stanza ID to a message that several resources, or a later session, may see. A message is stamped only
-         * once.
+         * Adds a stanza ID (XEP-0359) to a message that may reach several resources, or be stored for a later session.
+         * A message gets at most one such ID.
          */
         Message stamped(Message message, BareJid account);
 
-        /** Like {@link #stamped}, but a message that its sender sends again with the same sequence number gets the same ID. */
+        /**
+         * Adds a stanza ID like {@link #stamped}, but derives it from the sender's sequence number. A message that is
+         * resent therefore gets the same ID again.
+         */
         Message stampedDeterministically(Message message, BareJid account, String sequence, int number);
     }
 
@@ -67,9 +70,9 @@ public final class RouteHooks {
 
     /** Whose resources a carbon copy is for. */
     public enum Direction {
-        /** The sender's resources. */
+        /** The carbon copy is for the other resources of the message's sender. */
         SENT,
-        /** The recipient's resources. */
+        /** The carbon copy is for the other resources of the message's recipient. */
         RECEIVED
     }
 
@@ -166,15 +169,18 @@ public final class RouteHooks {
         return hook == null ? null : hook.filter(stanza, source);
     }
 
-    /** See {@link Stamper#sanitized}. */
+    /**
+     * Returns the message without the elements that only the server may add, such as stanza IDs; see
+     * {@link Stamper#sanitized}.
+     */
     public Message sanitized(Message message, BareJid account) {
         Stamper hook = stamp;
         return hook == null ? message : hook.sanitized(message, account);
     }
 
     /**
-     * Adds a stanza ID to a message that is not archived. No ID is added if the account has an archive, because its
-     * clients expect to find every stanza ID there.
+     * Adds a stanza ID (XEP-0359) to a message that is not archived. If the account has an archive, the message is
+     * returned unchanged, because the account's clients expect every stanza ID to refer to an archived message.
      */
     Message stamped(Message message, BareJid account) {
         Stamper hook = stamp;

@@ -355,8 +355,8 @@ public final class Router implements StanzaRouter {
     }
 
     /**
-     * Returns whether a session or component on this node has received available presence from an address.
-     * {@code audience} is the key of that session or component. Used by tests and the console.
+     * Returns whether a local session or component has received available presence from the address {@code from}.
+     * {@code audience} is the key that identifies the receiving session or component. Used by tests and the console.
      */
     public boolean hasPresenceOf(String audience, Jid from) {
         return presenceTracker.hasPresenceOf(audience, from);
@@ -369,8 +369,8 @@ public final class Router implements StanzaRouter {
     }
 
     /**
-     * Stops listening to the session directory and to frames that the node bus returns as undelivered. The bus keeps
-     * such frames until an XMPP server is started on this node again.
+     * Unsubscribes from the session directory, and stops handling the undelivered frames that the node bus returns.
+     * From then on, the bus keeps such frames until an XMPP server is started on this node again.
      */
     public void close() {
         bus.onReturned(null);

@@ -20,7 +20,7 @@ import org.trestle.xmpp.xml.Element;
  * the component is connected, so only local components can be queried. Thread-safe.
  */
 final class ComponentRequests {
-    /** The prefix of the IDs of these requests. */
+    /** The prefix of the IQ IDs of the requests that the server sends to components. */
     static final String PREFIX = "ask";
 
     /** How long a component has to respond. */

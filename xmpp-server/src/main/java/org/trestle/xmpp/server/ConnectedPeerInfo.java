@@ -29,7 +29,7 @@ public record ConnectedPeerInfo(String jid, Role role, String address, boolean s
         STAND_BY
     }
 
-    /** Returns whether the endpoint currently has a directory entry. */
+    /** Returns whether the cluster's directory currently lists this session or component connection. */
     static boolean isInDirectory(Endpoint endpoint, Directory directory) {
         if (endpoint instanceof ClientSession session) {
             FullJid jid = session.address();

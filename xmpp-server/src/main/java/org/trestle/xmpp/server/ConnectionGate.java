@@ -20,8 +20,8 @@ final class ConnectionGate {
     private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
 
     /**
-     * The client, component and HTTP listeners that the gate opens and closes. Listeners may be added to the lists
-     * later.
+     * The client, component and HTTP listeners that the gate opens and closes. The lists are mutable: listeners may be
+     * added after this record has been created.
      */
     record Listeners(List<StreamServer> clients, List<StreamServer> components, WebSocketBoshAcceptor web) {}
 

@@ -92,7 +92,10 @@ public final class Features {
                 new BytestreamsFeature());
     }
 
-    /** Returns the services that accompany Jitsi Meet rooms. Their meeting rules apply in this order. */
+    /**
+     * Returns the services that accompany Jitsi Meet rooms. The order matters, because the rules that the services
+     * impose on a meeting are applied in this order.
+     */
     private static List<JitsiService> jitsi() {
         RoomMetadataService metadata = new RoomMetadataService();
         BreakoutService breakout = new BreakoutService();

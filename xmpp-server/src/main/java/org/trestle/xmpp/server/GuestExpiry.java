@@ -51,7 +51,10 @@ final class GuestExpiry implements AutoCloseable {
                 Gauge.builder("xmpp.guests", guests, ExpiringAccounts::size).register(registry);
     }
 
-    /** Deletes the guest that expires next if its time has come. Called about once a second. */
+    /**
+     * Deletes expired guest accounts, and periodically removes the orphaned rows of deleted accounts. Called about once
+     * a second.
+     */
     void tick() {
         removeExpired();
         if (timers.nanos() - sweptAtNanos >= SWEEP_INTERVAL.toNanos()) {
@@ -89,7 +92,7 @@ final class GuestExpiry implements AutoCloseable {
         }
         if (!now.isBefore(next.plus(FOLLOWER_DELAY)) || cluster.status().role() == NodeRole.LEADER) {
             monitor.watch(guests.removeExpired(now)).whenComplete((count, failed) -> {
-                // A failure is retried at the next tick.
+                // A failed deletion needs no handling here, because the next tick retries it.
                 if (failed == null) {
                     removed.increment(count);
                 }

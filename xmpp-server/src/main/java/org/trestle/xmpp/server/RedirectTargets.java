@@ -9,7 +9,10 @@ import org.trestle.net.peer.ConnectionPeer;
  */
 public interface RedirectTargets {
 
-    /** Returns whether another node accepts connections, even if it has no address to which peers may be redirected. */
+    /**
+     * Returns whether any other node accepts connections. This can be true even if no such node has an address to which
+     * peers may be redirected.
+     */
     boolean hasNodes();
 
     /** Returns the addresses to which this client may be redirected. */

@@ -88,7 +88,7 @@ final class ServerCore {
             ExternalServices services,
             LoginListener logins) {
 
-        /** Uses no external services and no login listener. */
+        /** Creates dependencies without external services (XEP-0215) and without a login listener. */
         Dependencies(
                 Cluster cluster,
                 Store store,
@@ -281,7 +281,10 @@ final class ServerCore {
         }
     }
 
-    /** Returns the parts of this server that federation uses. The domains of Jitsi Meet's accounts do not federate. */
+    /**
+     * Returns the parts of this server that federation uses. Federation is refused for the domains that are reserved
+     * for Jitsi Meet's accounts.
+     */
     Federation.Host federationHost(MeterRegistry registry) {
         return new Federation.Host(
                 cluster,
@@ -337,7 +340,7 @@ final class ServerCore {
                 .toList();
     }
 
-    /** Returns the endpoints of this node that have a directory entry. */
+    /** Returns the sessions and component connections of this node that the cluster's directory lists. */
     Stream<ConnectedPeerInfo> online() {
         return endpoints.all().stream()
                 .filter(endpoint -> ConnectedPeerInfo.isInDirectory(endpoint, directory))
@@ -386,9 +389,10 @@ final class ServerCore {
 
     /** Stops listening to the cluster. Called after all streams have closed. */
     void closeRouter(boolean nodeStopping) {
-        router.close(); // Close this before the features, which returned stanzas still need.
+        router.close(); // Close the router first: it uses the features when it reroutes returned stanzas.
         if (!nodeStopping) {
-            // If the node is stopping, replication stays on, because stanzas can still arrive for its sessions.
+            // Stop replication only if the node keeps running. A stopping node must go on replicating, because stanzas
+            // can still arrive for its sessions.
             failover.close();
         }
         features.close(nodeStopping);

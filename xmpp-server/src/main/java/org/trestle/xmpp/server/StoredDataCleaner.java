@@ -16,7 +16,10 @@ import org.trestle.store.StoreWrite;
 final class StoredDataCleaner implements DeletedAccountTombstones.Cleaner {
     private static final String ACCOUNTS = "users";
 
-    /** The maximum number of accounts per change. This many names of the maximum length fit into one Raft command. */
+    /**
+     * The maximum number of accounts whose data is deleted in one Raft command. This many account names fit into a
+     * command even at their maximum length.
+     */
     private static final int NAMES_PER_CHANGE = 100;
 
     private final Tables tables;

@@ -45,7 +45,10 @@ final class StreamDrainer {
 
     private static final int MIN_SESSIONS_PER_STEP = 20;
 
-    /** How long a drain waits for a client's acknowledgement, or for its last stanzas to reach their receivers. */
+    /**
+     * How long a drain waits for a client to acknowledge the stanzas sent to it, or for the client's last stanzas to
+     * reach their recipients.
+     */
     private static final Duration ACK_TIMEOUT = Duration.ofSeconds(5);
 
     /**
@@ -54,7 +57,9 @@ final class StreamDrainer {
      */
     private static final Duration RESUME_GRACE = Duration.ofSeconds(4);
 
-    /** A client that logs in during a drain gets this long to enable resumption. */
+    /**
+     * How long a session that was bound during a drain is left alone, so that its client can enable stream resumption.
+     */
     private static final Duration ENABLE_GRACE = Duration.ofSeconds(2);
 
     private final Cluster cluster;
@@ -237,8 +242,9 @@ final class StreamDrainer {
     }
 
     /**
-     * Returns whether the session may be ended with a redirection. A resumable session ends only if the operator has
-     * named a host and no other node can continue it.
+     * Returns whether the drain may end this session and redirect its client. For a resumable session, this is the last
+     * resort: the operator must have named a host to redirect to, and no other node must be able to continue the
+     * session.
      */
     private boolean mayRedirect(ClientSession session, StreamRedirector redirector) {
         if (session.isResumable()) {
@@ -281,8 +287,8 @@ final class StreamDrainer {
             if (!isActive()) {
                 return new DrainProgress(sessions.size(), components, null, false);
             }
-            // If the feature level does not allow adoption, disconnected sessions stay here until this node stops and
-            // its standby takes them over. Do not count them as remaining work.
+            // At an old cluster feature level, other nodes cannot adopt disconnected sessions. Such sessions stay here
+            // until this node stops and its standby takes them over, so they do not count as remaining work.
             int leftToStandby =
                     handover.isPossible() && !handover.canMoveDetached() ? count(ClientSession::isDetached) : 0;
             return new DrainProgress(

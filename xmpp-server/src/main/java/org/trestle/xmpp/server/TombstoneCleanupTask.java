@@ -39,7 +39,7 @@ public final class TombstoneCleanupTask implements AutoCloseable {
     private final DeletedAccountTombstones names;
     private final List<Subscription> subscriptions;
 
-    /** Set from the moment a run is scheduled until it has finished. */
+    /** True from the moment at which a cleanup run is scheduled until that run has finished. */
     private final AtomicBoolean active = new AtomicBoolean();
 
     private volatile boolean closed;
@@ -68,7 +68,10 @@ public final class TombstoneCleanupTask implements AutoCloseable {
                 cluster.onServing(serving -> schedule(Duration.ZERO)));
     }
 
-    /** Returns the registry of deleted names, which must be consulted whenever an account or call bridge is created. */
+    /**
+     * Returns the tombstones of deleted accounts and call bridges. They must be checked whenever an account or a call
+     * bridge is created.
+     */
     public DeletedAccountTombstones names() {
         return names;
     }
@@ -112,9 +115,9 @@ public final class TombstoneCleanupTask implements AutoCloseable {
     }
 
     /**
-     * Removes the room affiliations of accounts and call bridges that were deleted under an earlier release, which did
-     * not record deletions for cleanup. This runs once, when the feature level shows that no node runs such a release
-     * any more.
+     * Removes the room affiliations of accounts and call bridges that were deleted under an earlier release. Such
+     * releases wrote no tombstones, so the regular cleanup does not find these affiliations. This runs once, when the
+     * cluster's feature level shows that all nodes have been upgraded.
      */
     private CompletionStage<Void> removeOrphans() {
         if (names.isTracked() || cluster.level() < Cluster.RESOURCE_LIMITS) {

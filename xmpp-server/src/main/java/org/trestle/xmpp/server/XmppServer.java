@@ -140,8 +140,8 @@ public final class XmppServer {
                 settings,
                 loops);
         CompletableFuture<XmppServer> opened = new CompletableFuture<>();
-        // Bind the ports even if the node does not accept connections yet and closes them again at once. A port that is
-        // already in use then makes the start fail.
+        // Always bind the ports at startup, so that a port that is already in use makes the start fail. If the node
+        // does not accept connections yet, the gate then closes the ports again at once.
         server.listen(settings, loops)
                 .thenCompose(bound -> server.gate.update())
                 .whenComplete((done, failed) -> {
@@ -192,7 +192,7 @@ public final class XmppServer {
         return all;
     }
 
-    /** Opens or closes a port; a failure is worded for the operator. */
+    /** Opens or closes a port. If that fails, the result fails with an error message that is meant for the operator. */
     static CompletableFuture<Void> accept(StreamServer port, String peerKind, boolean on) {
         return port.accept(on)
                 .handle(describeFailure(port.address(), peerKind))
@@ -230,9 +230,9 @@ public final class XmppServer {
     }
 
     /**
-     * Takes over a client connection that was accepted on a port shared with other protocols. All such connections
-     * count against one common set of port limits; see {@link StreamServer#adopt}. Must be called on the connection's
-     * event loop, which must belong to this server.
+     * Takes over a client connection that was accepted on a port shared with other protocols. For the connection
+     * limits, all such connections count as if they had used one port; see {@link StreamServer#adopt}. Must be called
+     * on the connection's event loop, which must belong to this server.
      *
      * @return false if this node accepts no clients; the caller then closes the connection
      */
@@ -307,8 +307,8 @@ public final class XmppServer {
     }
 
     /**
-     * Sends an IQ request to a local component from its parent domain, and completes with the result or error stanza.
-     * Fails on a timeout. Thread-safe.
+     * Sends an IQ request to a component that is connected to this node, with the component's parent domain as the
+     * sender. Completes with the result or error stanza, and fails on a timeout. Thread-safe.
      */
     public CompletionStage<Iq> ask(DomainJid component, Element content) {
         return core.requests().ask(component, content);

@@ -42,7 +42,7 @@ public record XmppSettings(
         String version,
         @Nullable FederationSettings federation) {
 
-    /** Uses no external services and no login listener. */
+    /** Creates settings without external services, a login listener or federation. */
     public XmppSettings(
             List<InetSocketAddress> clients,
             List<InetSocketAddress> components,

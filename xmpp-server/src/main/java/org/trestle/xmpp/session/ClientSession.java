@@ -58,8 +58,9 @@ public final class ClientSession extends Endpoint {
         this.lifecycle = new SessionLifecycle(phase);
         this.presenceState = new SessionPresence(this, sessions);
         this.manager = sessions.sessionContext().streamManagers().apply(this);
-        // The sequencer keeps archived and unarchived stanzas in order. Anonymous users and guests do not need it,
-        // because their messages are never archived.
+        // The sequencer keeps the client's stanzas in order, although archived messages go through the Raft log and
+        // other stanzas are routed directly. Anonymous users and guests need no sequencer, because their messages are
+        // never archived.
         this.order = priority() == Priority.ANONYMOUS
                 ? null
                 : new SenderStanzaSequencer(new EndpointOrderingAdapter(this, this::dispatch));
@@ -245,8 +246,8 @@ public final class ClientSession extends Endpoint {
     }
 
     /**
-     * Returns whether a forwarded stanza would be delivered after a later stanza of the same sender. Runs on the
-     * session's event loop.
+     * Returns whether a forwarded stanza is out of order, because a later stanza from the same sender has already
+     * arrived. Runs on the session's event loop.
      *
      * @param hops how often the stanza was rerouted or received from another node
      */
@@ -309,7 +310,8 @@ public final class ClientSession extends Endpoint {
         if (lifecycle.ownership() == Ownership.LOCAL
                 && isResumable()
                 && context().replication().mayHaveFailedOver()) {
-            lifecycle.advance(Ownership.SUSPENDED); // The lease has expired, although the node has not noticed yet.
+            // The node's lease has expired, but the node is not marked as fenced yet.
+            lifecycle.advance(Ownership.SUSPENDED);
         }
         return lifecycle.ownership() != Ownership.LOCAL;
     }
@@ -400,8 +402,8 @@ public final class ClientSession extends Endpoint {
 
     /**
      * Returns whether the client appears to have read the first {@code count} stanzas sent to it. With stream
-     * management, this is true if it has acknowledged them. Without it, this is true if the client has sent anything
-     * after {@code moment}. Runs on the session's event loop.
+     * management, the client must have acknowledged them. Without stream management, any input from the client after
+     * the time {@code moment} is taken as evidence. Runs on the session's event loop.
      */
     public boolean hasRead(int count, long moment) {
         return manager.isEnabled() ? manager.hasAcknowledged(count) : hasReceivedSince(moment);
@@ -418,17 +420,18 @@ public final class ClientSession extends Endpoint {
     }
 
     /**
-     * Records that another node has been asked to adopt the session. The client may resume on this node before the
-     * adoption takes effect. The adoption then drops its connection without a {@code conflict} error, so that it can
-     * resume once more.
+     * Records that another node has been asked to adopt this disconnected session. The client may still resume on this
+     * node before the adoption takes effect. In that case the adoption closes the client's connection without a
+     * {@code conflict} error, so that the client can resume again.
      */
     public void markOffered() {
         offered = true;
     }
 
     /**
-     * Ends a session that no other node can continue, and redirects its client, once the client has acknowledged all
-     * stanzas sent to it. Called repeatedly until the session has ended.
+     * Ends the session and redirects its client to another host, as soon as the client has acknowledged all stanzas
+     * sent to it. This is used for sessions that no other node can continue, and is called repeatedly until the session
+     * has ended.
      *
      * @param overdue whether to stop waiting; unacknowledged stanzas are then rerouted by
      *     {@link StreamManager#releaseQueue}
@@ -480,7 +483,8 @@ public final class ClientSession extends Endpoint {
         }
         Instant until = stream().validUntil();
         if (until != null && isConnected() && !context().timers().now().isBefore(until)) {
-            // Only the stream ends. The client can resume the session with a new certificate (RFC 6120 4.9.3.16).
+            // The client's certificate has expired. End the stream but keep the session, so that the client can resume
+            // it with a new certificate (RFC 6120 4.9.3.16).
             abortConnection(StreamError.of(
                     StreamError.Condition.RESET, "the certificate that this stream was opened with has expired"));
         } else if (manager.isOverdue()) {

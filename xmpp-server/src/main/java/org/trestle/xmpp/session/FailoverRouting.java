@@ -23,7 +23,8 @@ public interface FailoverRouting {
     Set<PresenceSender> presenceSenders(ClientSession session);
 
     /**
-     * Restores the presence tracking of a migrated session. Some of the senders may have gone offline in the meantime.
+     * Restores the record of which senders' available presence a migrated session has received. The session gets
+     * unavailable presence for those senders that have gone offline in the meantime.
      */
     void restorePresenceSenders(ClientSession session, Set<PresenceSender> known);
 

@@ -17,8 +17,9 @@ public interface HandledStanzaCounter {
     void deferAckUntil(CompletionStage<?> written);
 
     /**
-     * Returns whether the handled count that was sent at a resumption on this node included stanzas that are not
-     * committed yet. The client will not resend those. Thread-safe.
+     * Returns whether the server has acknowledged stanzas whose Raft commit is still pending. This happens when the
+     * client resumes on this node, because the handled count then includes all received stanzas. The client will not
+     * resend those stanzas. Thread-safe.
      */
     boolean hasAcknowledgedEarly();
 

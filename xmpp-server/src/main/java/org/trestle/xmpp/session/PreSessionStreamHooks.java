@@ -20,9 +20,9 @@ public interface PreSessionStreamHooks {
     List<Element> offered(boolean authenticated);
 
     /**
-     * Returns whether this account belongs to a program that calls depend on, such as the Jitsi focus. A new login
-     * cannot take the resource of such a session while its client still responds, because the program does not
-     * reconnect after a conflict. The account may also send larger stanzas.
+     * Returns whether this account belongs to a program that is needed for calls, such as the Jitsi focus. Such an
+     * account may send larger stanzas. Also, a new login cannot replace one of its sessions while that session's client
+     * still responds, because these programs do not reconnect after a {@code conflict} error.
      */
     boolean isInfrastructure(BareJid account);
 

@@ -26,7 +26,11 @@ final class RebindOrderGuard {
 
     private final long expiryNanos;
 
-    /** @param now the current time of {@link EndpointContext#nanos} */
+    /**
+     * Creates a guard that is active for {@link #MAX_IN_FLIGHT_TIME}.
+     *
+     * @param now the current time, from {@link EndpointContext#nanos}
+     */
     RebindOrderGuard(long now) {
         expiryNanos = now + MAX_IN_FLIGHT_TIME.toNanos();
     }

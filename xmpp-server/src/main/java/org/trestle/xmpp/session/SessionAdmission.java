@@ -93,8 +93,8 @@ public final class SessionAdmission {
     }
 
     /**
-     * Starts a resumption, or a resource binding with reserved priority, immediately. It still occupies one of the
-     * concurrency slots for which ordinary bindings wait.
+     * Starts a resumption or a high-priority resource binding immediately, regardless of the concurrency limit. The
+     * operation still counts against that limit, so ordinary bindings may have to wait for it.
      */
     public <T> CompletionStage<T> startNow(Supplier<CompletionStage<T>> claim) {
         synchronized (lock) {

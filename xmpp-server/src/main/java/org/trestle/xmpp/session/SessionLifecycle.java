@@ -38,7 +38,10 @@ public final class SessionLifecycle {
          * session, and it can continue only through a failover.
          */
         SUSPENDED,
-        /** Another instance of the session has taken over its directory entry and its queued stanzas. */
+        /**
+         * The session has moved. A new session object has taken over the directory entry and the queued stanzas of this
+         * one.
+         */
         MOVED
     }
 
@@ -121,8 +124,8 @@ public final class SessionLifecycle {
     }
 
     /**
-     * Resets the connection state to {@link Connection#ATTACHED} if it is still {@link Connection#DISCONNECTING}, that
-     * is, if dropping the connection did not detach the session.
+     * Finishes an attempt to drop the connection. If the attempt has not detached the session, the state is still
+     * {@link Connection#DISCONNECTING}, and is reset to {@link Connection#ATTACHED}.
      */
     void endDisconnect() {
         if (connection == Connection.DISCONNECTING) {

@@ -26,8 +26,8 @@ public final class SessionPresence {
     private static final long MAX_DIRECTED_BYTES = 512 * 1024;
 
     /**
-     * The heap overhead of one recipient of directed presence, in bytes. The text of the address is counted separately,
-     * because a JID stores it in three forms.
+     * The fixed heap overhead of tracking one recipient of directed presence, in bytes. A further amount per character
+     * of the address is added, because a JID object stores its text in three forms.
      */
     private static final int ADDRESS_BYTES = 200;
 
@@ -41,7 +41,8 @@ public final class SessionPresence {
     private final Sessions sessions;
     private final Set<Jid> directed = new LinkedHashSet<>(0);
     private @Nullable Presence last;
-    // The serial number of the latest broadcast, and of the latest one that awaits a directory update (0 if none does).
+    // Presence broadcasts are numbered. The first field is the number of the latest broadcast. The second is the number
+    // of the broadcast that is waiting for its directory update, or 0 if none is waiting.
     private int lastBroadcastSerial;
     private int pendingBroadcastSerial;
     private byte[] published = SessionAvailabilityCodec.connected();
@@ -161,7 +162,7 @@ public final class SessionPresence {
         return written;
     }
 
-    /** Returns an estimate of the heap that the stored presence and the directed addresses hold, in bytes. */
+    /** Estimates the heap that the last broadcast presence and the recipients of directed presence occupy, in bytes. */
     long footprint() {
         return (last == null ? 0 : last.footprint()) + directedBytes();
     }

@@ -4,8 +4,9 @@ import org.trestle.xmpp.endpoint.duplicate.LogPosition;
 import org.trestle.xmpp.jid.Jid;
 
 /**
- * The replication of one session to the standby node, as far as the session itself uses it. The replication package implements
- * it. It is called on the session's event loop, and replicates nothing unless the session is resumable.
+ * The operations through which a session replicates its state to the standby node. They replicate nothing unless the
+ * session is resumable. The {@code replication} package implements this interface. It is called on the session's event
+ * loop.
  */
 public interface SessionReplication {
     /** Records a sender's sequence number and returns false if the stanza is a duplicate. */
@@ -21,9 +22,9 @@ public interface SessionReplication {
     void presenceReceived(boolean available, Jid sender, String senderSession);
 
     /**
-     * Stops replication when this node stops serving, and leaves the replica on the standby as it is. A record may have
-     * been lost, so sending further records could corrupt the replica. Stanzas of which this node has the only copy are
-     * routed again once it is serving.
+     * Stops replication because this node has stopped serving. The standby's replica is left as it is: a replication
+     * record may have been lost, so further records could corrupt it. Stanzas that have not reached the standby and
+     * exist only on this node are routed again once this node is serving.
      */
     void suspend();
 

@@ -29,7 +29,10 @@ public interface SessionWakeup {
      */
     Duration sleepTimeout(ClientSession session);
 
-    /** Reports a stanza that the client is not reading, because its connection is closed or does not respond. */
+    /**
+     * Reports an outbound stanza that is waiting for the client, because the client is disconnected or does not
+     * respond.
+     */
     void unread(ClientSession session, Stanza stanza);
 
     /** Reports a stanza that was sent to a connected client which has declared itself inactive (XEP-0352). */

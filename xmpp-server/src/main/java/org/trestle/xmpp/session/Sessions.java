@@ -219,13 +219,15 @@ public final class Sessions implements AutoCloseable {
             return; // The session is already closing and has removed the entry itself.
         }
         if (cause == Directory.Cause.CLOSED) {
-            // The session is still registered, so an administrator has removed its directory entry.
+            // A session that ends normally is unregistered before its directory entry is removed. This one is still
+            // registered, so an administrator must have removed the entry.
             session.close(
                     StreamError.of(StreamError.Condition.POLICY_VIOLATION, "an administrator has ended this session"));
         } else if (cause == Directory.Cause.REPLACED) {
             context.meters().conflict();
-            // Send reset instead of conflict to an infrastructure client, such as the Jitsi focus. It may still be
-            // running although it failed the liveness check, and it would not reconnect after a conflict.
+            // A new session has replaced this one. An infrastructure client, such as the Jitsi focus, gets the stream
+            // error reset instead of conflict. Such a client may still be running although it did not answer a ping,
+            // and it would not reconnect after a conflict.
             session.close(StreamError.of(
                     features.isInfrastructure(session.address().bareJid())
                             ? StreamError.Condition.RESET

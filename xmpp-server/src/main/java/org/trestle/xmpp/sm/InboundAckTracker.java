@@ -22,16 +22,17 @@ import org.trestle.xmpp.session.HandledStanzaCounter;
  */
 public final class InboundAckTracker implements HandledStanzaCounter {
     /**
-     * How long an acknowledgement request may wait for all stanzas to become safe from a node failure. After that, the
-     * client is sent the lower count that is already safe.
+     * How long the server delays its answer to an acknowledgement request until all received stanzas would survive a
+     * failure of this node. After this time, it acknowledges only those stanzas that already would.
      */
     private static final Duration PARTIAL_ACK_DELAY = Duration.ofSeconds(3);
     /** The limit of pending acknowledgement requests. Beyond it the oldest is dropped. */
     private static final int MAX_PENDING_REQUESTS = 64;
 
     /**
-     * {@link #committed} is cleared once the client has sent this many further stanzas. The client cannot be resending
-     * such an old stanza, and the stale value would be misread after the sequence numbers wrap around.
+     * The number of further stanzas from the client after which the sequence number in {@link #committed} is forgotten.
+     * The client cannot still be resending such an old stanza. If the number were kept, it would match new stanzas once
+     * the sequence numbers wrap around.
      */
     private static final int MAX_RESENT_STANZAS = 1 << 20;
 
@@ -86,11 +87,15 @@ public final class InboundAckTracker implements HandledStanzaCounter {
     private boolean barrierInProgress;
 
     /**
-     * Whether the handled count that was sent at a resumption on this node included stanzas that are not committed yet.
+     * Whether the server has acknowledged stanzas whose Raft commit is still pending. This happens when the client
+     * resumes on this node, because the handled count then includes all received stanzas.
      */
     private volatile boolean acknowledgedEarly;
 
-    /** The sequence number of the last room message that was committed before the session moved here; 0 if there is none. */
+    /**
+     * The sequence number of the client's last room message that was committed to the Raft log before the session moved
+     * to this node, or 0 if there is none.
+     */
     private int committed;
 
     private boolean migrated;
@@ -137,7 +142,10 @@ public final class InboundAckTracker implements HandledStanzaCounter {
         return delivered;
     }
 
-    /** Returns whether all stanzas received so far count as handled on any node that continues the session. */
+    /**
+     * Returns whether all stanzas received so far have been handled and their count has been replicated. The client
+     * then has nothing to resend if the session continues on another node.
+     */
     public boolean isSettled() {
         return safe == received - uncounted;
     }
@@ -179,9 +187,10 @@ public final class InboundAckTracker implements HandledStanzaCounter {
     }
 
     /**
-     * Raises the handled count that may be reported to the client, until it covers all received stanzas. This works in
-     * rounds, each of which waits for the other nodes' acknowledgements. A round confirms two things: that the
-     * recipients' nodes have the stanzas handled before it, and that the standby has the count replicated before it.
+     * Raises the handled count that may be reported to the client, until it covers all received stanzas. It works in
+     * rounds, each of which waits for acknowledgements from the other nodes. A round confirms that the stanzas handled
+     * before it began have reached their recipients' nodes. It also confirms that the count from the previous round has
+     * reached the standby.
      */
     private void advanceSafeCount() {
         if (barrierInProgress || safe == received - uncounted) {
@@ -193,7 +202,8 @@ public final class InboundAckTracker implements HandledStanzaCounter {
         pendingCommits.whenSettled(() -> host.afterBarrier(() -> {
             barrierInProgress = false;
             if (host.isSuperseded()) {
-                // Acknowledge nothing: commits may have failed silently, so the client must resend these stanzas.
+                // This node no longer serves the session, so Raft commits may have failed unnoticed. Acknowledge
+                // nothing, so that the client resends these stanzas.
                 return;
             }
             boolean withoutReplica = !host.isReplicated() || !host.hasStandby();
@@ -215,9 +225,9 @@ public final class InboundAckTracker implements HandledStanzaCounter {
     }
 
     /**
-     * Returns the handled count for a client that resumes on this node. It includes every stanza received, even those
-     * that would not yet survive a failure of this node, because the client would otherwise resend them and they would
-     * be counted twice.
+     * Returns the handled count for a client that resumes on this node. The count includes every stanza received, even
+     * those that would not yet survive a failure of this node. With a lower count, the client would resend those
+     * stanzas, and they would be counted twice.
      */
     int acknowledgeAllOnResume() {
         requests.clear();
@@ -270,7 +280,8 @@ public final class InboundAckTracker implements HandledStanzaCounter {
 
     @Override
     public boolean wasCommitted(int sequenceNumber) {
-        // Room messages of one session are committed in order, so the last committed number covers all earlier ones.
+        // Forget the last committed sequence number once it is too old. Otherwise it covers all earlier numbers too,
+        // because the room messages of one session are committed in order.
         if (sequenceNumber - committed > MAX_RESENT_STANZAS) {
             committed = 0;
         }

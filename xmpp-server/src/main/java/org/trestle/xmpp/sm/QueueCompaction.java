@@ -22,8 +22,8 @@ final class QueueCompaction {
 
     /**
      * Returns which of the last {@code count} stanzas of a queue are obsolete, as a bit set in which bit 0 is the
-     * newest stanza. A presence is kept if a message from the same sender follows it, because it can carry the real JID
-     * of a room occupant.
+     * newest stanza. A presence is not obsolete if a message from the same sender follows it. The client may need that
+     * presence to learn the real JID of the room occupant who sent the message.
      */
     static BitSet obsolete(List<UnacknowledgedQueue.SentStanza> queue, int count) {
         BitSet obsolete = new BitSet();

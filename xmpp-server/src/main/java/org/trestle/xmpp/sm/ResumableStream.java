@@ -44,8 +44,8 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
     private static final Duration WAKE_AFTER_SILENCE = Duration.ofSeconds(5);
 
     /**
-     * Only queued stanzas younger than this are reported to the {@link SessionWakeup} when a client stops reading.
-     * Older ones have already been reported, perhaps by another node.
+     * The maximum age of the queued stanzas that are reported to the {@link SessionWakeup}, for example for a push
+     * notification, when a client stops reading. Older stanzas have already been reported, perhaps by another node.
      */
     private static final Duration WAKE_MAX_AGE = Duration.ofMinutes(1);
 
@@ -282,8 +282,9 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
         if (!unacknowledged.acknowledge(count)) {
             return tooHigh(count);
         }
-        // The client's count may cover stanzas that are still withheld for the standby's acknowledgement. They have
-        // just left the unacknowledged queue and no longer count against the memory budget, so send them now.
+        // A client can acknowledge stanzas that have not been sent yet because they are waiting for replication to the
+        // standby node. Send those now. They have just left the unacknowledged queue, so their memory is no longer
+        // counted.
         replication.releaseWithheld(unacknowledged.size());
         ackRequested = false;
         silent = false;
@@ -309,10 +310,10 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
     }
 
     /**
-     * Chooses between the URL query parameters of a session and those of the new stream on which it resumes. If the
-     * session has a token, it keeps its parameters. It may lack one, for example if its replica came from a node of an
-     * earlier release. The stream's parameters are then used if they include a token, or if the session's parameters
-     * have no room name.
+     * Returns the URL query parameters that a session has after it resumes on a new stream. A session that has a token
+     * keeps its own parameters. A session without a token takes those of the stream if the stream has a token, or if
+     * the session has no room name. A session can lack its token because its replica came from a node of an earlier
+     * release.
      */
     public static ConferenceUrlParameters resumedQuery(
             ConferenceUrlParameters ofSession, ConferenceUrlParameters ofStream) {
@@ -414,9 +415,9 @@ public final class ResumableStream implements StreamManager, InboundAckTracker.H
     }
 
     /**
-     * Resends the unacknowledged stanzas. The stream queues them until the response to {@code <resume/>} has been sent.
-     * No acknowledgement is requested meanwhile, because the request would bypass that queue and arrive before the
-     * response.
+     * Resends the unacknowledged stanzas after a resumption. The stream queues them until it has sent
+     * {@code <resumed/>}. No acknowledgement is requested while they are resent, because such a request is not queued
+     * and would reach the client before {@code <resumed/>}.
      */
     private void resend() {
         replication.discardWithheld();

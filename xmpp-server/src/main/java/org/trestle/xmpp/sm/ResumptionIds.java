@@ -10,8 +10,8 @@ import org.trestle.xmpp.session.ClientSession;
 /** Converts between sessions and the IDs with which clients resume them. */
 final class ResumptionIds {
     /**
-     * Separates the session ID from the local part in the resumption ID of an anonymous user, who gets a new name with
-     * each login.
+     * Separates the session ID from the localpart in the resumption ID of an anonymous user. The ID includes the
+     * localpart because such a user gets a new one with each login.
      */
     private static final char ID_SEPARATOR = '/';
 

@@ -13,10 +13,10 @@ import org.trestle.xmpp.session.SessionWakeup;
 import org.trestle.xmpp.session.StreamManager;
 
 /**
- * Creates the stream management of each session, and holds the dependencies that they share.
+ * Creates the stream management (XEP-0198) of each session, and holds the dependencies that all sessions share.
  *
- * @param position the log index up to which this node has applied the directory
- * @param needsShortResumption whether the detached sessions of an account must expire early
+ * @param position supplies the Raft log index up to which this node's session directory is up to date
+ * @param needsShortResumption whether the disconnected sessions of an account must expire early
  * @param replication creates the replication of a session
  */
 public record StreamManagerFactory(

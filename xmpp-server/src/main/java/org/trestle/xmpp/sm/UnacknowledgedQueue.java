@@ -17,16 +17,17 @@ import org.trestle.xmpp.stanza.Stanza;
 public final class UnacknowledgedQueue {
 
     /**
-     * A stanza that the client may or may not have received.
+     * A stanza that was sent to the client and has not been acknowledged.
      *
-     * @param copy whether other recipients also got it
-     * @param at when it was first sent
-     * @param position the directory's log index on this node at that time
+     * @param copy whether other recipients also got the stanza
+     * @param at when the stanza was first sent
+     * @param position the Raft log index that this node's session directory had reached at that time
      */
     public record SentStanza(Stanza stanza, boolean copy, Instant at, long position) {
         /**
-         * Wraps a stanza that the standby node derived from the Raft log for this session. The session's own node
-         * failed before it reported the stanza as sent.
+         * Creates the queue entry for a stanza that results from a Raft log entry, such as a room message. The standby
+         * node uses this for stanzas that it has computed itself, and that the session's node had not reported as sent
+         * before it failed.
          */
         public static SentStanza fromLog(Stanza stanza, boolean copy) {
             return new SentStanza(stanza, copy, Instant.EPOCH, 0);
@@ -114,11 +115,12 @@ public final class UnacknowledgedQueue {
     /**
      * Restores the queue of a migrated session.
      *
-     * @param count the acknowledged count in the replica
-     * @param clientCount the count that the client reports, or null if it is not connected. It may exceed the number of
-     *     stanzas in the replica, if the failed node sent stanzas that it could no longer replicate. It is never
-     *     applied to the stanzas that the standby derived from the replicated log; see {@link SentStanza#fromLog}.
-     * @param now the send time to record for the stanzas that were derived from the log
+     * @param count the number of acknowledged stanzas, according to the replica
+     * @param clientCount the number of received stanzas that the client reports, or null if it is not connected. It may
+     *     exceed the number in the replica, if the failed node sent stanzas that it could no longer replicate. Stanzas
+     *     that the standby computed from the Raft log stay queued regardless of this count; see
+     *     {@link SentStanza#fromLog}.
+     * @param now the send time to record for the stanzas that were computed from the log
      */
     public void restore(int count, List<SentStanza> sent, @Nullable Integer clientCount, Instant now) {
         acknowledged = count;

@@ -38,7 +38,10 @@ final class WakeableSessionState {
         this.sizeAfterCompaction = possiblyReceived;
     }
 
-    /** Returns what is left of the timeout, which starts now unless the session was already sleeping on another node. */
+    /**
+     * Returns how much longer the disconnected session stays resumable. The timeout starts now, unless it has already
+     * started on another node from which the session has moved here.
+     */
     Duration remaining(Duration timeout, Instant now) {
         ClientSession session = stream.session();
         if (session.get(SINCE) < 0) {
@@ -48,7 +51,7 @@ final class WakeableSessionState {
         return elapsed.compareTo(timeout) < 0 ? timeout.minus(elapsed) : Duration.ZERO;
     }
 
-    /** Records that the client has resumed. */
+    /** Clears the recorded time of disconnection, because the client has resumed its session. */
     static void end(ClientSession session) {
         if (session.get(SINCE) >= 0) {
             session.set(SINCE, -1L);

@@ -36,9 +36,9 @@ public record ElementFilter(List<String> names, Predicate<Element> condition) {
     }
 
     /**
-     * Copies the bytes that precede each matching element to {@code kept}, and skips the element. It walks the parsed
-     * elements and the raw tags in parallel. Returns the offset in {@code xml} up to which bytes have been copied or
-     * skipped.
+     * Copies {@code xml} to {@code kept} and leaves out the matching elements. To find their byte offsets, it walks the
+     * parsed elements and the raw tags in parallel. Returns the offset up to which {@code xml} has been processed; the
+     * caller copies the bytes after it.
      */
     private int copyUnmatched(
             List<Element> elements, TagScanner tags, byte[] xml, int from, ByteArrayOutputStream kept) {
@@ -49,7 +49,7 @@ public record ElementFilter(List<String> names, Predicate<Element> condition) {
                 int start = tags.tagStart();
                 kept.write(xml, copied, start - copied);
                 if (start > 0 && xml[start - 1] == ']') {
-                    kept.write(' '); // Keep the text around the removed element from forming "]]>".
+                    kept.write(' '); // Insert a space, so that the joined text cannot form the illegal "]]>".
                 }
                 copied = tags.skipElement();
             } else {

@@ -58,7 +58,10 @@ public final class Payload {
         return bytes;
     }
 
-    /** Returns the serialized message if this payload is part of a broadcast, and null otherwise. */
+    /**
+     * Returns the pre-serialized form of the broadcast message that has this payload, or null if the payload is not
+     * being broadcast.
+     */
     @Nullable
     SerializedMessage written() {
         return written;
@@ -117,8 +120,9 @@ public final class Payload {
     }
 
     /**
-     * Returns whether there is a child element with this name and namespace. As a fast path, a {@code jabber:client}
-     * child is recognized without parsing if the payload starts with its plain tag, such as {@code <body>}.
+     * Returns whether there is a child element with this name and namespace. Parsing is avoided in a common case: the
+     * namespace is {@code jabber:client}, and the payload begins with this element's start tag without attributes, such
+     * as {@code <body>}.
      */
     public boolean hasChild(String name, String namespace) {
         TagScanner first = new TagScanner(bytes);
@@ -165,7 +169,10 @@ public final class Payload {
         return first == null ? null : first.namespace();
     }
 
-    /** Returns the first element, which may lack its children unless the payload has already been parsed. */
+    /**
+     * Returns the first element, or null if there is none. To avoid parsing the whole payload, the element may be
+     * returned without its children.
+     */
     private @Nullable Element first() {
         List<Element> parsed = cached();
         if (parsed != null) {

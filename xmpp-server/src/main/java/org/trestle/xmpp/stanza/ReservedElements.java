@@ -56,8 +56,8 @@ public final class ReservedElements {
     }
 
     /**
-     * Matches the elements that only a room may add to its occupants' stanzas, and the MUC element with which a client
-     * asks to join.
+     * Returns a filter for the elements that a room removes from its occupants' stanzas. These are the elements that
+     * only the room itself may add, and the MUC element with which a client asks to join.
      */
     public static ElementFilter ofRoom(Jid room) {
         return new ElementFilter(

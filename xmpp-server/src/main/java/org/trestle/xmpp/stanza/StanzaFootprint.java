@@ -14,8 +14,8 @@ final class StanzaFootprint {
     private static final int SHORT_TEXT_CHARS = 40;
 
     /**
-     * An address of up to this length is not counted, because its object is nearly always shared with a session or with
-     * the cache of parsed JIDs.
+     * The maximum length of a JID whose memory is left out of the estimate. The object of such a short JID is nearly
+     * always shared with a session or with the cache of parsed JIDs.
      */
     private static final int SHARED_JID_CHARS = 128;
 

@@ -54,8 +54,8 @@ public final class StanzaReader {
 
     /**
      * Creates a reader for a component stream. It also accepts the client namespace, which many components use. An
-     * invalid {@code from} causes a stanza error instead of a stream error, because it can only concern the component's
-     * own addresses.
+     * invalid {@code from} causes only a stanza error and leaves the stream open, because a component can only send
+     * from addresses in its own domain.
      */
     public static StanzaReader ofComponent(@Nullable String lang) {
         return new StanzaReader(Namespaces.CLIENT, true, lang);

@@ -9,7 +9,7 @@ import org.trestle.net.EventCounters;
 import org.trestle.net.admission.HandshakeGate;
 import org.trestle.net.peer.ConnectionPeer;
 
-/** Admits, tracks and counts the streams of one endpoint, such as a port. Thread-safe. */
+/** Admits, tracks and counts the streams of one listener, such as a TCP port. Thread-safe. */
 public final class ListenerStreamRegistry {
     private final EventCounters<Admission.Event> arrivals = new EventCounters<>(Admission.Event.class);
     private final StreamCounters counters = new StreamCounters();
@@ -49,8 +49,8 @@ public final class ListenerStreamRegistry {
     }
 
     /**
-     * Registers the stream of an admitted connection. Returns false if the endpoint has closed in the meantime; the
-     * caller must then end the stream.
+     * Registers the stream of an admitted connection. Returns false if the listener has been closed in the meantime;
+     * the caller must then end the stream.
      */
     public boolean add(StreamCore stream) {
         open.add(stream);

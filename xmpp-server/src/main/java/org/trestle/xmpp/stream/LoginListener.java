@@ -29,8 +29,8 @@ public interface LoginListener {
     void refused(InetSocketAddress peer, @Nullable String address, String cause, String description);
 
     /**
-     * Returns the listener to use for logins on the component port. Some refusal causes occur on both ports, so the
-     * cause alone does not identify the port.
+     * Returns the listener for logins on the component port. A separate listener is needed to tell the ports apart,
+     * because some causes of refusal occur on both the client and the component port.
      */
     default LoginListener ofComponents() {
         return this;

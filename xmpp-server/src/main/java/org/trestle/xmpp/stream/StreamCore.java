@@ -66,7 +66,7 @@ public final class StreamCore implements XmppStream {
     /** Handles a token from the peer. */
     public void receive(Token token) {
         if (phase == StreamPhase.CLOSED) {
-            return; // The stream was dropped while more input was buffered.
+            return; // Ignore input that was still buffered when the stream was closed.
         }
         if (phase == StreamPhase.CLOSING || phase == StreamPhase.HALF_CLOSED) {
             receiveAfterClose(token);
@@ -90,8 +90,8 @@ public final class StreamCore implements XmppStream {
     /** Handles a token that arrives after the server has closed its stream. */
     private void receiveAfterClose(Token token) {
         if (token instanceof Token.Close) {
-            endedByPeer =
-                    phase == StreamPhase.HALF_CLOSED; // The peer has read everything before the server's closing tag.
+            // On a half-closed stream, the peer's closing tag shows that it has read all of the server's output.
+            endedByPeer = phase == StreamPhase.HALF_CLOSED;
             transport.close();
         } else if (phase == StreamPhase.HALF_CLOSED && token instanceof Token.Child child && !isError(child)) {
             protocol.child(child);
@@ -133,7 +133,7 @@ public final class StreamCore implements XmppStream {
         close(StreamError.of(Condition.INTERNAL_SERVER_ERROR));
     }
 
-    // The following methods are called by the Protocol that negotiates the stream.
+    // The following methods are called by the StreamProtocolHandler that negotiates the stream.
 
     boolean isOpen() {
         return phase == StreamPhase.OPEN;
@@ -148,8 +148,8 @@ public final class StreamCore implements XmppStream {
     }
 
     /**
-     * Returns the query parameters of a web client's URL. They include the token only if the client has authenticated
-     * with it.
+     * Returns the query parameters of a web client's URL. The login token among them is included only if the client has
+     * authenticated with that token.
      */
     @Override
     public ConferenceUrlParameters query() {

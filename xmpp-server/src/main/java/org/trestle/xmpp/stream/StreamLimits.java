@@ -49,7 +49,10 @@ public record StreamLimits(
             256 * 1024,
             8 * 1024 * 1024);
 
-    /** Creates limits with buffer memory budgets of their own, instead of those that the node's ports share. */
+    /**
+     * Creates limits with separate memory budgets for buffers. Streams with these limits do not share the node-wide
+     * budgets of the other ports.
+     */
     public StreamLimits(
             XmlLimits beforeAuthentication,
             XmlLimits afterAuthentication,

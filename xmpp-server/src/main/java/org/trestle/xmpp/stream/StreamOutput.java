@@ -31,10 +31,10 @@ final class StreamOutput {
     }
 
     /**
-     * Sends any stanzas that are still waiting for replication, and then a final acknowledgement, so that the peer does
-     * not resend handled stanzas on its next stream (XEP-0198 4). Sending those stanzas can end the stream. The
-     * acknowledgement is therefore sent through {@code stream}, which checks for that, and not directly to the
-     * transport.
+     * Sends a final acknowledgement, so that the peer does not resend handled stanzas on its next stream (XEP-0198 4).
+     * Outbound stanzas that are still waiting for replication are sent first, and sending them can end the stream. The
+     * acknowledgement therefore goes through {@code stream}, which sends nothing once it has ended, and not directly to
+     * the transport.
      */
     void sendFinalAcknowledgement(StreamCore stream) {
         StreamListener listener = stream.listener();
@@ -54,8 +54,8 @@ final class StreamOutput {
     }
 
     /**
-     * Discards the unsent output of an ended stream if memory is short. Otherwise such a stream waits for its peer to
-     * read.
+     * Discards the unsent output of an ended stream if memory is short. With enough memory, the output is kept so that
+     * the peer can still read it.
      */
     void discardUnderMemoryPressure() {
         if (buffers != null && buffers.mustDiscard()) {

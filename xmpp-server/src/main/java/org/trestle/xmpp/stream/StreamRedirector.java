@@ -28,8 +28,8 @@ public final class StreamRedirector {
     }
 
     /**
-     * Creates a redirector to a host that the operator has named. Peers outside the internal network are not redirected
-     * if that host is internal.
+     * Creates a redirector to one host that the operator has named. If that host is internal, only peers in the
+     * internal network are redirected to it.
      */
     public static StreamRedirector to(String host) {
         return new StreamRedirector(() -> true, peer -> AddressScope.isUsable(host, peer) ? List.of(host) : List.of());

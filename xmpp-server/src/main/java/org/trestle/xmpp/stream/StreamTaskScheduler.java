@@ -43,7 +43,7 @@ final class StreamTaskScheduler {
         }
     }
 
-    /** Replaces the current timeout. */
+    /** Schedules {@code task} as the stream's only timeout, and cancels the previous timeout. */
     void deadline(Duration delay, Runnable task) {
         cancelDeadline();
         deadline = transport.loop().schedule(() -> guarded(task), delay.toMillis(), TimeUnit.MILLISECONDS);

@@ -28,7 +28,10 @@ public interface StreamTransport {
     /** Sends the server's stream header, followed by the features unless they are null. */
     void open(ServerHeader header, @Nullable List<Element> features);
 
-    /** Sends stream features without a header, by default as a separate document. */
+    /**
+     * Sends {@code <stream:features/>} without a new stream header. The default implementation adds namespace
+     * declarations, so that the element is a complete XML document.
+     */
     default void sendFeatures(List<Element> features) {
         sendXml(StreamXml.standalone(StreamXml.features(features)));
     }

@@ -22,7 +22,7 @@ final class ChildTagIndex {
         }
     }
 
-    /** Records a tag's position relative to the start of the first-level element. */
+    /** Records where a child's start tag begins and ends, relative to the start of the first-level element. */
     void add(int from, int to) {
         if (2 * size == positions.length) {
             positions = Arrays.copyOf(positions, 2 * positions.length);

@@ -31,7 +31,10 @@ final class PrefixTracker {
     private int[] inner = new int[4 * FIELDS];
 
     private int size;
-    /** The number of entries in {@code inner} that come from the start tag of the first-level element. */
+    /**
+     * The number of namespace declarations in the start tag of the first-level element. They are the first entries of
+     * {@code inner}.
+     */
     private int outside;
 
     private @Nullable List<Declaration> needed;
@@ -123,8 +126,8 @@ final class PrefixTracker {
     }
 
     /**
-     * Returns the prefix declarations that the current element's children use but inherit from its start tag or from
-     * the stream header. The list is usually empty.
+     * Returns the inherited prefix declarations that the children of the current first-level element use. A declaration
+     * is inherited if it is in that element's start tag or in the stream header. The list is usually empty.
      */
     List<Declaration> needed() {
         return needed == null ? List.of() : needed;

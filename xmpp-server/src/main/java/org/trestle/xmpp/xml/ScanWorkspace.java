@@ -33,7 +33,7 @@ record ScanWorkspace(RawTag tag, OpenElementStack open, ChildTagIndex firstTags,
         return workspace;
     }
 
-    /** Clears the workspace and leaves it to the next borrower on this thread. */
+    /** Clears the workspace and stores it, so that the next scanner on this thread can reuse it. */
     void release() {
         tag.releaseBuffer();
         open.clear();

@@ -31,8 +31,8 @@ import org.trestle.xmpp.stanza.StanzaError;
  */
 final class DomainLink {
     /**
-     * How long new stanzas are held back after the link's owner has changed, so that they cannot overtake stanzas that
-     * are still in flight to the previous owner.
+     * How long new stanzas are held back after another node has become the owner of this outbound link. The delay keeps
+     * them from overtaking older stanzas that are still in flight to the previous owner.
      */
     private static final Duration SETTLE_DELAY = Duration.ofMillis(100);
 
@@ -42,7 +42,10 @@ final class DomainLink {
      */
     private static final Duration STANDBY_PRIORITY = Duration.ofSeconds(2);
 
-    /** After a handover, the previous owner relays stanzas for this long, because other nodes may still send them to it. */
+    /**
+     * How long this node relays stanzas to a link's new owner after it has handed the link over. Other nodes may not
+     * know of the handover yet, and still send their stanzas here.
+     */
     private static final Duration RELAY_PERIOD = Duration.ofSeconds(1);
 
     private static final Duration REPLICA_TIMEOUT = Duration.ofSeconds(60);
@@ -50,8 +53,8 @@ final class DomainLink {
     private static final Duration IDLE_TIMEOUT = Duration.ofMinutes(10);
 
     /**
-     * The idle timeout of a link that is not connected. It applies to all links while their number is close to the
-     * limit.
+     * The idle timeout of an outbound link that is not connected to its remote server. While the number of links is
+     * close to its limit, connected links get this timeout too.
      */
     private static final Duration SHORT_IDLE_TIMEOUT = Duration.ofSeconds(10);
 
@@ -59,14 +62,18 @@ final class DomainLink {
     private final DomainPair pair;
     private final @Nullable Jid creator;
 
-    /** Stanzas that were in flight to a previous owner. They precede {@link #waiting}. */
+    /**
+     * Stanzas that were passed to a previous owner of the link and have come back unconfirmed. They are sent before the
+     * newer stanzas in {@link #waiting}.
+     */
     private final StanzaBuffer returned;
 
     private final StanzaBuffer waiting;
 
     /**
-     * Outbound stanzas that every node derives from the Raft log, and that the link's owner has not queued yet. This
-     * node sends them if it becomes the owner.
+     * Outbound stanzas that result from Raft log entries, such as room messages. Every node computes them, but only the
+     * node that owns the link sends them. This node keeps those that the owner has not queued yet, in case it becomes
+     * the owner itself.
      */
     private final StanzaBuffer fromLog;
 
@@ -119,16 +126,17 @@ final class DomainLink {
     }
 
     /**
-     * Sends a stanza that another node has forwarded to this node as the link's owner. If this node is not the owner,
-     * one of the two nodes has not yet applied the latest change of ownership.
+     * Sends a stanza that another node has forwarded here because it considers this node the link's owner. This node
+     * may not be the owner, if one of the two nodes has not yet applied the latest change of ownership. The stanza is
+     * then passed on to the current owner.
      */
     void forwarded(QueuedStanza stanza) {
         if (sender == null && holds == 0) {
             hold();
         }
         if (sender == null && owner != null && relayUntilNanos - services.federation.nanos() > 0) {
-            // Relay the stanza to the new owner at once. The forwarding node is briefly holding back its later stanzas,
-            // and this one must arrive before them.
+            // This node has just handed the link over, so relay the stanza to the new owner at once. The node that
+            // forwarded it holds back its later stanzas only briefly, and this stanza must arrive before them.
             services.cluster.bus().sendOrQueue(owner.node(), FederationFrameType.APPEND.with(stanza));
         } else {
             submit(stanza, null);
@@ -180,7 +188,10 @@ final class DomainLink {
         }
     }
 
-    /** Pauses a sender briefly. It is paused again by its next stanza if the link is still congested. */
+    /**
+     * Stops reading from a sender for a short time. If the link is still congested afterwards, the sender's next stanza
+     * pauses it again.
+     */
     private void pause(StanzaSource source) {
         if (pausedSources.isEmpty()) {
             services.federation.after(Duration.ofMillis(20), () -> {
@@ -207,7 +218,10 @@ final class DomainLink {
                         TimeUnit.MILLISECONDS);
     }
 
-    /** Sends the buffered stanzas, or claims the link if it needs an owner. */
+    /**
+     * Sends the buffered stanzas if the link is ready. Otherwise, if the link is needed and no running node owns it,
+     * tries to make this node its owner.
+     */
     private void advance() {
         if (isReady()) {
             returned.drain().forEach(stanza -> dispatch(stanza, null));
@@ -327,8 +341,8 @@ final class DomainLink {
     }
 
     /**
-     * Starts or continues the handover of the link to the standby node. Returns true while the handover is in progress
-     * or this node still holds back stanzas for the link.
+     * Starts or continues to hand the link over to the standby node. Returns true if there is work left: the handover
+     * is in progress, or this node is still holding back stanzas for the link.
      */
     boolean handOver() {
         return sender == null ? holds > 0 : sender.handOver();
@@ -442,8 +456,8 @@ final class DomainLink {
     }
 
     /**
-     * Bounces expired stanzas, releases the link if it is idle, and claims it if its owner is lost. Called about once a
-     * second while the node is serving.
+     * Does the periodic work for the link. It bounces stanzas that have waited too long, gives up ownership of an idle
+     * link, and claims ownership if the owning node was lost. Called about once a second while the node is serving.
      *
      * @param up the nodes that this node can reach
      * @param crowded whether the number of links is close to its limit
@@ -501,13 +515,19 @@ final class DomainLink {
                         && now - usedNanos > timeout.toNanos());
     }
 
-    /** Returns the owner's side of the link if this node is the owner. */
+    /**
+     * Returns the object that sends this link's stanzas to the remote server, or null if another node or no node owns
+     * the link.
+     */
     @Nullable
     LinkSender sender() {
         return sender;
     }
 
-    /** Returns whether a stanza from this address created the link, and the link has never been connected. */
+    /**
+     * Returns whether this link was created for a stanza from {@code address} and has not connected to the remote
+     * server yet.
+     */
     boolean isPendingFor(Jid address) {
         return address.equals(creator) && (owner == null || (sender != null && !sender.hasConnected()));
     }

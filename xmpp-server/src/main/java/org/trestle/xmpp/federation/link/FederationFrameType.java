@@ -8,25 +8,30 @@ import org.trestle.xmpp.stanza.StanzaCodec;
 
 /** The kinds of federation frames on the node bus. The second byte of a frame is the code of its kind. */
 enum FederationFrameType {
-    /** To the owner: a stanza to send. */
+    /** Sent to the node that owns an outbound link: a stanza to send to the remote server. */
     FORWARD(1),
     /**
      * Sent to the standby node: starts a new replica of a link's queue. The stanzas follow in {@link #APPEND} frames.
      */
     RESET(2),
-    /** To the standby: a local session and the remote addresses that have its presence. */
+    /**
+     * Sent to the standby node: a local session, and the remote addresses that have received its available presence.
+     */
     PRESENCE(3),
-    /** To the standby: a stanza that was queued. */
+    /** Sent to the standby node: a stanza to append to its replica of a link's queue. */
     APPEND(4),
-    /** To the standby: the number of stanzas that have left the queue. It also keeps the replica from expiring. */
+    /**
+     * Sent to the standby node: the number of stanzas to remove from the head of its replica of a link's queue. The
+     * frame also serves as a heartbeat that keeps the replica from expiring.
+     */
     TRIM(5),
-    /** To the standby: the resumption ID of a new stream. */
+    /** Sent to the standby node: the resumption ID (XEP-0198) of a link's new outbound stream. */
     STREAM(6),
-    /** To a former standby: deletes the replica. */
+    /** Sent to a former standby node: asks it to delete its replica of a link's queue. */
     DROP(7),
-    /** To the standby: asks it to take the link over. */
+    /** Sent to the standby node: asks it to become the owner of an outbound link. */
     HAND_OVER(8),
-    /** To the standby: the handled count of a resumable inbound stream. */
+    /** Sent to the standby node: the handled count (XEP-0198) of a resumable inbound stream. */
     COUNT(9);
 
     private static final FederationFrameType[] ALL = values();

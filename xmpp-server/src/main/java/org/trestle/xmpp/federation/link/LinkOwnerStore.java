@@ -18,10 +18,10 @@ final class LinkOwnerStore {
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     /**
-     * The owner of a link.
+     * The node that owns an outbound link, and therefore connects to the remote server.
      *
-     * @param hasReplica whether the owner has continued from a replica of its predecessor's queue
-     * @param version the version of the row
+     * @param hasReplica whether this node took the link over with a replica of the previous owner's queue
+     * @param version the version of the table row that records the owner
      */
     record Owner(NodeId node, boolean hasReplica, long version) {}
 

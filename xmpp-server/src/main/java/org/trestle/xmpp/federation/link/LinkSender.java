@@ -19,7 +19,10 @@ import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stream.StreamError;
 
-/** The owner's side of a link: it connects, retries, and bounces what cannot be delivered. Confined to the event loop. */
+/**
+ * Sends the stanzas of one outbound link, on the node that owns the link. It connects to the remote server, retries
+ * after failures, and bounces the stanzas that cannot be delivered. Confined to the event loop.
+ */
 final class LinkSender {
     private static final Logger LOG = LoggerFactory.getLogger(LinkSender.class);
     private static final Duration FIRST_RETRY_DELAY = Duration.ofMillis(100);
@@ -87,8 +90,9 @@ final class LinkSender {
     }
 
     /**
-     * Returns whether the stanza is a bare unavailable presence to a recipient that considers the sender available.
-     * Such a stanza is queued even if the queue is full, because it frees the memory that tracked the recipient.
+     * Returns whether the stanza is an unavailable presence without payload, to a recipient that has received the
+     * sender's available presence. Such a stanza is accepted even if the queue is full, because it frees the memory
+     * that is used to track that recipient.
      */
     private boolean isEndOfPresence(QueuedStanza stanza) {
         return stanza.stanza() instanceof Presence presence
@@ -106,8 +110,9 @@ final class LinkSender {
     }
 
     /**
-     * Sends unavailable presence for tracked local sessions that no longer exist. Their end is missed if another node
-     * owned the link at the time, or if their presence reached this node only afterwards.
+     * Sends unavailable presence on behalf of local sessions that have ended without this link noticing. That happens
+     * if a session ended while another node owned the link, or if its available presence reached this node only after
+     * it had ended.
      */
     void checkSessions() {
         for (FullJid sender : queue.presences().senders()) {
@@ -126,8 +131,9 @@ final class LinkSender {
                 || !services.federation.connections().allows(pair.remote())) {
             return;
         }
-        // Reuse a bidirectional stream that the peer has opened. If that stream is resumable, use it only after our own
-        // connection has failed, because the peer resumes it without regard to this link's queue.
+        // Reuse a bidirectional stream that the peer has opened. A resumable one is used only after this node's own
+        // attempt to connect has failed. The peer controls the resumption of that stream, and does not take this link's
+        // queue into account.
         ServerSession reverse = reverseStream.get();
         if (reverse != null && (reverse.resumptionId() == null || failure != null)) {
             session = reverse;
@@ -412,8 +418,8 @@ final class LinkSender {
     }
 
     /**
-     * Lets this node send again after a handover that the standby has not completed. Called while the node is not
-     * draining.
+     * Cancels a handover of the link that the standby node has not completed, so that this node sends the link's
+     * stanzas again. Called while the node is not draining.
      */
     void cancelHandover() {
         if (handedOver) {

@@ -32,7 +32,10 @@ final class LinkServices {
     final Budget budget;
     final TaskMonitor claims;
 
-    /** The links owned by this node that have failed to connect for longer than the queue timeout. Thread-safe. */
+    /**
+     * This node's outbound links whose remote server has been unreachable for longer than a stanza may wait in the
+     * queue. Thread-safe.
+     */
     final Set<DomainPair> unreachable = ConcurrentHashMap.newKeySet();
 
     private final String sequenceId = "node-" + StreamXml.newId().substring(0, 12);
@@ -76,8 +79,8 @@ final class LinkServices {
     }
 
     /**
-     * Returns a stanza to its sender. Broadcast presence and the stanzas of rooms are dropped instead, because no user waits
-     * for their outcome.
+     * Returns an undeliverable stanza to its sender as an error. Broadcast presence and stanzas sent by rooms are
+     * dropped silently, because no user is waiting for an answer to them.
      */
     void bounce(QueuedStanza queued, StanzaError error) {
         Stanza stanza = queued.stanza();

@@ -43,8 +43,9 @@ import org.trestle.xmpp.stanza.StanzaCodec;
 import org.trestle.xmpp.stanza.StanzaError;
 
 /**
- * The outbound links as this node sees them. The methods of {@link FederationGateway} are thread-safe, and everything else is
- * confined to the event loop of federation.
+ * Manages this node's state for all outbound links to other servers. There is one link per pair of a local and a remote
+ * domain. The methods of {@link FederationGateway} are thread-safe, and everything else is confined to the federation
+ * event loop.
  */
 public final class OutboundLinks implements FederationGateway {
     private static final Logger LOG = LoggerFactory.getLogger(OutboundLinks.class);
@@ -203,9 +204,9 @@ public final class OutboundLinks implements FederationGateway {
         if (!services.budget.tryAcquire(bytes, Priority.RESERVED)) {
             return LinkServices.QUEUE_FULL;
         }
-        // A client's own stanza keeps the client's sequence number, so that it is recognized as a duplicate if the
-        // client resends it after a failover. All other stanzas get a number from this node, because several stanzas
-        // that a feature derives from one client stanza would otherwise share a number.
+        // Choose the sequence number by which duplicates are detected. A stanza that a client has sent keeps the
+        // client's number, so that it is recognized if the client resends it after a failover. Any other stanza gets a
+        // new number from this node, because a feature can generate several stanzas from one client stanza.
         String sequenceId = origin.sequenceId();
         int number = isSendersOwn ? origin.sequenceNumber() : 0;
         federation.execute(() -> {
@@ -224,7 +225,7 @@ public final class OutboundLinks implements FederationGateway {
     }
 
     private static boolean isTooLarge(Stanza stanza) {
-        // A character of an attribute can grow sixfold when it is escaped.
+        // The ID and the language count six times, because escaping can turn one character into six bytes.
         return stanza.payload().length + 6 * (length(stanza.id()) + length(stanza.lang())) + MAX_ADDRESS_BYTES
                 > ServerStreamElements.MAX_STANZA_BYTES;
     }
@@ -269,7 +270,8 @@ public final class OutboundLinks implements FederationGateway {
             if (kind == FederationFrameType.APPEND) {
                 execute(() -> link(pair).replicateAppend(from, stanza));
             } else if (!senderLost) {
-                // Stanzas forwarded by a lost node are dropped, because its clients will resend them.
+                // Accept a forwarded stanza only if the forwarding node has not been lost. The clients of a lost node
+                // resend their stanzas, which would cause duplicates.
                 execute(() -> link(pair).forwarded(stanza));
             }
         } else if (kind != null) {
@@ -288,7 +290,7 @@ public final class OutboundLinks implements FederationGateway {
     @Override
     public void returned(ByteBuf frame) {
         if (FederationFrameType.read(frame) != FederationFrameType.FORWARD) {
-            return; // Undelivered replication frames are dropped; a new standby gets the whole queue.
+            return; // Ignore a returned replication frame: a new standby node gets the whole queue anyway.
         }
         QueuedStanza stanza = QueuedStanza.read(frame, federation.nanos());
         Runnable task = () -> link(DomainPair.ofOutbound(stanza.stanza())).returned(stanza);
@@ -299,7 +301,10 @@ public final class OutboundLinks implements FederationGateway {
         }
     }
 
-    /** Makes a bidirectional stream that a peer has opened available to its link. */
+    /**
+     * Passes a bidirectional stream that a remote server has opened to the outbound link for the same pair of domains,
+     * so that the link can send on it.
+     */
     public void offer(ServerSession stream) {
         DomainLink link = closed ? null : admit(stream.stream().pair(), null);
         if (link != null) {
@@ -343,7 +348,10 @@ public final class OutboundLinks implements FederationGateway {
         }
     }
 
-    /** Starts to move this node's links to its standby. Returns false if no link is left that can move. */
+    /**
+     * Starts to hand this node's outbound links over to its standby node. Returns false if there are no more links that
+     * can be handed over.
+     */
     public boolean handOver() {
         return links.values().stream().filter(DomainLink::handOver).count() > 0;
     }
@@ -362,7 +370,7 @@ public final class OutboundLinks implements FederationGateway {
         return all;
     }
 
-    /** Releases the links that this node still owns, and unsubscribes from cluster events. */
+    /** Gives up ownership of the outbound links that this node still owns, and unsubscribes from cluster events. */
     public void close() {
         int undelivered = status().stream().mapToInt(LinkStatus::queuedStanzas).sum();
         if (undelivered > 0) {

@@ -10,9 +10,10 @@ import org.trestle.xmpp.stanza.Presence;
 import org.trestle.xmpp.stanza.StanzaCodec;
 
 /**
- * The state of a link that survives its owner: the stanzas that the peer has not acknowledged, the duplicate filter, the
- * presence that the peer has received, and the stream to resume. The owner and its standby apply the same operations to
- * their copies. Not thread-safe.
+ * The replicated state of an outbound link, which survives a failure of the node that owns the link. It consists of the
+ * stanzas that the remote server has not acknowledged, the duplicate filter, the record of sent presence, and the ID of
+ * the stream to resume. The owner and its standby node each have an instance and apply the same operations to it. Not
+ * thread-safe.
  */
 final class OutboundQueue {
     private final StanzaBuffer stanzas;
@@ -23,8 +24,8 @@ final class OutboundQueue {
     private @Nullable String resumptionId;
 
     /**
-     * The number of stanzas of the current stream that have already left the queue. It is compared with the peer's
-     * XEP-0198 handled count when the stream is resumed.
+     * The number of stanzas that were removed from the queue since the current stream started. When the stream is
+     * resumed, it is compared with the handled count (XEP-0198) that the peer reports.
      */
     private int handled;
 

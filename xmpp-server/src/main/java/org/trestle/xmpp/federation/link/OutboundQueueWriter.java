@@ -11,8 +11,8 @@ import org.trestle.xmpp.federation.session.ServerSession;
  */
 final class OutboundQueueWriter {
     /**
-     * The minimum interval between acknowledgement requests. It is short, because after a crash it is unknown whether
-     * the peer has received the unacknowledged stanzas.
+     * The minimum interval between acknowledgement requests. It is short in order to keep few stanzas unacknowledged,
+     * because their delivery is uncertain after a crash.
      */
     private static final long REQUEST_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
@@ -21,7 +21,7 @@ final class OutboundQueueWriter {
     private final QueueReplicator replicator;
     private final Deque<QueuedStanza> unsent;
 
-    /** The number of leading stanzas of {@link #unsent} that the standby is known to have. */
+    /** The number of stanzas at the head of {@link #unsent} that the standby node has acknowledged. */
     private int replicated;
 
     private int unacknowledged;
@@ -55,13 +55,14 @@ final class OutboundQueueWriter {
         }
     }
 
-    /** Writes as much as the peer accepts. */
+    /** Writes queued stanzas to the stream for as long as it is writable. */
     void write() {
         if (stopped || !services.cluster.hasValidLease()) {
-            return; // This node's lease has expired, so the standby may already be sending these stanzas.
+            return; // Without a valid lease, write nothing: the standby node may already be sending these stanzas.
         }
-        // On a resumable stream, write a stanza only after the standby has it. On resumption the peer reports only a
-        // count of stanzas, which the standby can interpret only if its replica contains all of them.
+        // On a resumable stream, write a stanza only after it has been replicated to the standby node. When the standby
+        // resumes the stream, the peer reports only how many stanzas it has received. That count is usable only if the
+        // replica contains every stanza that was written.
         boolean withhold = replicator.hasReplica() && session.stream().initiated() && session.resumptionId() != null;
         int written = 0;
         while (!unsent.isEmpty() && (!withhold || written < replicated) && session.isWritable()) {

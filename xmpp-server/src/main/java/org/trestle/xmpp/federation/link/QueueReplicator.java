@@ -10,7 +10,10 @@ import org.trestle.xmpp.jid.FullJid;
 import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.StanzaCodec;
 
-/** Applies the owner's changes to an {@link OutboundQueue} and to its replica on the standby. Confined to the event loop. */
+/**
+ * Applies each change of an {@link OutboundQueue} locally, and sends it to the replica on the standby node. It runs on
+ * the node that owns the link. Confined to the event loop.
+ */
 final class QueueReplicator {
     private static final int RECIPIENTS_PER_FRAME = 500;
     private static final int HEARTBEAT_TICKS = 10;
@@ -19,7 +22,7 @@ final class QueueReplicator {
     private final String key;
     private final OutboundQueue queue;
 
-    /** The node that has a complete replica, or null. */
+    /** The standby node that has a complete replica of the queue, or null if no node has one. */
     private @Nullable NodeId replica;
 
     private int ticks;

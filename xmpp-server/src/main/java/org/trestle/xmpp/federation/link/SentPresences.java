@@ -26,12 +26,15 @@ final class SentPresences {
         this.budget = budget;
     }
 
-    /** Returns the memory that tracking one recipient takes. */
+    /** Returns the memory that is needed to track one recipient of presence, in bytes. */
     private static int bytes(Jid to) {
         return ENTRY_BYTES + 2 * to.toString().length();
     }
 
-    /** Records an outbound presence. */
+    /**
+     * Adds the recipient of an outbound available presence to the tracked addresses, or removes that of an unavailable
+     * presence.
+     */
     void track(Presence presence) {
         Jid to = presence.to();
         if (!(presence.from() instanceof FullJid from) || to == null) {
@@ -51,8 +54,8 @@ final class SentPresences {
     }
 
     /**
-     * Records that {@code to} considers {@code from} available. Does nothing if half of the memory budget for
-     * federation queues is in use, because the other half is reserved for stanzas.
+     * Records that {@code to} has received available presence from {@code from}. Nothing is recorded once the memory
+     * budget for federation queues is half used, because the second half is reserved for stanzas.
      */
     void add(FullJid from, Jid to) {
         if (!budget.admits(bytes(to), Priority.UNAUTHENTICATED)) {

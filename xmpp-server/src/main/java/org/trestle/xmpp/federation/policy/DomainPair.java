@@ -5,7 +5,7 @@ import org.trestle.xmpp.stanza.Stanza;
 
 /** A domain of this server and a remote domain. Each pair has one outbound link in the cluster. */
 public record DomainPair(String local, String remote) {
-    /** Returns the pair of an outbound stanza, which must have both addresses. */
+    /** Returns the domains of an outbound stanza's sender and recipient. The stanza must have both addresses. */
     public static DomainPair ofOutbound(Stanza stanza) {
         return new DomainPair(
                 Objects.requireNonNull(stanza.from()).domain(),

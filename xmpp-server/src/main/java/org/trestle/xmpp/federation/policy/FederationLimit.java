@@ -30,7 +30,7 @@ public enum FederationLimit {
         this.description = description;
     }
 
-    /** Returns the name in commands and in the stored setting. */
+    /** Returns the name by which console commands and the stored settings refer to this limit. */
     public String label() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }

@@ -6,14 +6,14 @@ import org.jspecify.annotations.Nullable;
 
 /** Selects the remote domains with which this server exchanges stanzas. */
 public enum FederationMode {
-    /** No port is open and no connection is made. */
+    /** Federation is disabled: the server opens no server-to-server port and connects to no other server. */
     OFF,
     /** Only the domains that a rule allows. */
     ALLOW_LIST,
     /** Every domain that no rule denies. */
     OPEN;
 
-    /** Returns the name in commands and in the stored setting. */
+    /** Returns the name by which console commands and the stored settings refer to this mode. */
     public String label() {
         return name().toLowerCase(Locale.ROOT).replace('_', '-');
     }

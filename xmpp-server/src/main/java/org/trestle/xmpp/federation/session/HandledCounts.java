@@ -16,9 +16,9 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 
 /**
- * The numbers of handled stanzas of resumable streams (XEP-0198 5). A stream's count is replicated to the standby before
- * the peer receives it, so that the peer can resume on any node, even after this one has failed. Confined to the event loop
- * of federation.
+ * Keeps the handled counts (XEP-0198 5) of resumable inbound streams from other servers. Each count is replicated to
+ * the standby node before it is acknowledged to the remote server. That server can therefore resume its stream on any
+ * node, even after this node has failed. Confined to the federation event loop.
  */
 public final class HandledCounts {
     private static final String SUBJECT = "federation-count";
@@ -30,7 +30,7 @@ public final class HandledCounts {
      */
     private static final int QUERY_TIMEOUT_MILLIS = 500;
 
-    /** Sends a count to the standby. */
+    /** Replicates the handled count of an inbound stream to the standby node. */
     public interface Replication {
         /** Runs {@code task} on the event loop when the standby has the count, or at once if there is no standby. */
         void replicate(String key, int count, Runnable task);
@@ -89,7 +89,10 @@ public final class HandledCounts {
         live.remove(key, session);
     }
 
-    /** Closes the stream's previous connection on any node, and returns the highest count that a node knows. */
+    /**
+     * Prepares the resumption of an inbound stream on this node. It asks all reachable nodes to close the stream's
+     * previous connection, and completes with the highest handled count that any of them reports.
+     */
     CompletionStage<Optional<Integer>> claim(String key) {
         CompletionStage<Optional<Integer>> highest = CompletableFuture.completedFuture(decode(release(key)));
         for (ClusterStatus.Peer peer : cluster.status().peers()) {

@@ -13,7 +13,10 @@ import org.trestle.xmpp.federation.policy.FederationPolicy;
  * that domain's limits. Confined to the federation event loop.
  */
 public final class InboundLimiter {
-    /** The number of domains whose usage is remembered. The total limits still apply to a forgotten one. */
+    /**
+     * The maximum number of remote domains whose usage is tracked. A domain that is evicted loses its own counters, but
+     * is still subject to the limits on the total traffic.
+     */
     private static final int MAX_DOMAINS = 10_000;
 
     /** A peer may send this many seconds' worth of its rate at once. */

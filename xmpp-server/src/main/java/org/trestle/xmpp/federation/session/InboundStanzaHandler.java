@@ -106,7 +106,10 @@ final class InboundStanzaHandler {
         return domains.keySet();
     }
 
-    /** Sets the handled count. {@code key} identifies a resumable stream, and is empty for any other. */
+    /**
+     * Starts to count inbound stanzas (XEP-0198) from {@code count}. {@code key} identifies the stream if it is
+     * resumable, and is empty otherwise.
+     */
     void startCounting(String key, int count, boolean resumed) {
         sequenceId = key;
         received = count;
@@ -126,8 +129,8 @@ final class InboundStanzaHandler {
     }
 
     /**
-     * Returns the handled count that may be acknowledged. It stops before the first stanza whose effect is not
-     * committed yet.
+     * Returns the handled count (XEP-0198) that may be acknowledged to the peer. It includes only the stanzas that
+     * precede the first one with a pending Raft commit.
      */
     int settled() {
         return pendingCommits.settled(received);
@@ -262,8 +265,9 @@ final class InboundStanzaHandler {
     }
 
     /**
-     * Returns the source object with which a stanza is routed. All stanzas for accounts share one source. Stanzas for
-     * services, such as rooms, get one source per sender address, because services tell users apart by their source.
+     * Returns the {@link RemoteSender} that the router sees as the source of a stanza. All stanzas for local accounts
+     * share one instance. Stanzas for services, such as rooms, get one instance per sender address, because services
+     * use the source to tell users apart.
      */
     private RemoteSender sender(Jid from, boolean toAccounts) {
         if (toAccounts) {

@@ -16,8 +16,9 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.stream.XmppStream;
 
 /**
- * The source of stanzas from another server. It has the priority of an anonymous user. Its ID depends only on its address,
- * so a remote occupant stays in its rooms when its server connects again, to any node.
+ * Represents a sender on another server as a local endpoint, so that its stanzas can be routed. It has the priority of
+ * an anonymous user. Its ID is derived from its address alone. A remote room occupant therefore stays in its rooms when
+ * its server reconnects, even to another node.
  */
 final class RemoteSender extends Endpoint {
     private final Jid address;
@@ -27,8 +28,11 @@ final class RemoteSender extends Endpoint {
             new EndpointOrderingAdapter(this, stanza -> context().router().route(stanza, this)));
 
     /**
-     * @param numbered whether stanzas carry the stream's sequence numbers. It is false for stanzas to services, because
-     *     services track sequence numbers per sender, whereas a stream numbers the stanzas of all its senders together.
+     * Creates the endpoint for a remote sender.
+     *
+     * @param numbered whether each stanza gets its position in the stream as its sequence number. This is false for
+     *     stanzas to services such as rooms: they expect separate numbers for each sender, but one stream carries many
+     *     senders.
      */
     RemoteSender(
             Jid address, boolean numbered, InboundStanzaHandler stanzas, XmppStream stream, EndpointContext context) {
@@ -113,8 +117,7 @@ final class RemoteSender extends Endpoint {
 
     @Override
     protected void onClosed() {
-        // No cleanup is needed. Only InboundStanzaHandler refers to a remote sender, and it replaces a closed one on
-        // the next
-        // stanza.
+        // No cleanup is needed. Only InboundStanzaHandler refers to this object, and it creates a replacement when the
+        // next stanza arrives.
     }
 }

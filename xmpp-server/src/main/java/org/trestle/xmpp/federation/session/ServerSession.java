@@ -38,7 +38,10 @@ public final class ServerSession implements ServerConnection.Handler {
     /** The number of bytes added to the size of a non-stanza element when it is counted against the rate limit. */
     private static final int NONZA_BYTES = 20;
 
-    /** Receives the events that concern outbound stanzas. */
+    /**
+     * Receives the events that the sender of outbound stanzas needs from this stream, such as acknowledgements and its
+     * closing.
+     */
     public interface Listener {
         /**
          * Reports the peer's handled count for the previous stream, which it sends in answer to a resumption request.

@@ -244,7 +244,7 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Applies the limits for authenticated peers. */
+    /** Switches to the higher XML and buffer limits for authenticated peers. Called when the peer has authenticated. */
     public void authenticated() {
         limits = AUTHENTICATED;
         tokenizer.withLimits(limits);
@@ -320,7 +320,10 @@ public final class ServerConnection extends ChannelInboundHandlerAdapter {
         end(reason);
     }
 
-    /** Ends this side of the stream, but handles the peer's elements until the peer has ended its side too. */
+    /**
+     * Sends the error, if any, and the closing stream tag. The peer's elements are still handled until the peer has
+     * closed its stream too.
+     */
     public void closeOutput(@Nullable StreamError error) {
         if (!isOpen()) {
             return;

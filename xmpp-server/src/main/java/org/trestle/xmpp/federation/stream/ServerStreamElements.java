@@ -13,7 +13,10 @@ public final class ServerStreamElements {
     public static final String BIDI = "urn:xmpp:bidi";
     public static final String BIDI_FEATURE = "urn:xmpp:features:bidi";
 
-    /** The largest stanza that Prosody and ejabberd accept by default. A larger one would end the stream. */
+    /**
+     * The maximum size of a stanza on a server-to-server stream. It is the default limit of Prosody and ejabberd, which
+     * end the stream if they receive a larger stanza.
+     */
     public static final int MAX_STANZA_BYTES = 512 * 1024;
 
     private static final int MAX_QUOTED_CHARS = 200;

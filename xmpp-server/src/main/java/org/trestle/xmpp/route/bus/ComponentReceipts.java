@@ -36,8 +36,9 @@ public final class ComponentReceipts {
     }
 
     /**
-     * Records that the stanzas in another node's resend queue have been written to the component's socket, up to and
-     * including {@code number}.
+     * Records that a stanza from another node has been written to a component's socket, so that a delivery receipt is
+     * sent to that node. The receipt covers all stanzas of the sender's resend queue up to and including
+     * {@code number}.
      */
     void written(NodeId node, long queueId, int number) {
         pending.get()

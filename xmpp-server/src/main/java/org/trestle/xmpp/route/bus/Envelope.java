@@ -37,8 +37,9 @@ public record Envelope(Stanza stanza, @Nullable StanzaSource source, int hops, S
     }
 
     /**
-     * Returns the priority with which the stanza is queued. A stanza without a source gets {@link Priority#RESERVED},
-     * because it either comes from the server itself or has already been accepted once.
+     * Returns the priority with which the stanza is queued, which is that of its sender. A stanza without a source gets
+     * the highest priority, {@link Priority#RESERVED}. Such a stanza either comes from the server itself, or was
+     * already accepted earlier and is being rerouted.
      */
     public Priority priority() {
         return source == null ? Priority.RESERVED : source.priority();
@@ -78,8 +79,9 @@ public record Envelope(Stanza stanza, @Nullable StanzaSource source, int hops, S
     }
 
     /**
-     * Returns the stanza with {@code from} set to the full JID of the sending session, if there is one. An error reply
-     * then reaches that session even if the stanza, such as a subscription request, is routed from the bare JID.
+     * Returns the stanza with {@code from} set to the full JID of the sending session, if there is one. Some stanzas,
+     * such as subscription requests, are routed with the bare JID as their sender, but an error reply must reach the
+     * session that sent them.
      */
     public Stanza asSent() {
         return source instanceof ClientSession session ? stanza.withFrom(session.address()) : stanza;

@@ -30,7 +30,10 @@ public final class FrameCodec {
     private static final int HAS_SESSION = 0x40;
     private static final int HAS_NUMBER = 0x80;
 
-    /** The priorities by their code on the wire, which starts at 1. */
+    /**
+     * The sender priorities in the order of their numeric codes in a frame. The first has code 1, and code 0 stands for
+     * no priority.
+     */
     private static final List<Priority> PRIORITIES = List.of(Priority.ANONYMOUS, Priority.ACCOUNT, Priority.RESERVED);
 
     private FrameCodec() {}

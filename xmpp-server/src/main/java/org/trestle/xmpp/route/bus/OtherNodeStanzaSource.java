@@ -17,8 +17,11 @@ public final class OtherNodeStanzaSource implements StanzaSource {
     private final @Nullable Receipt receipt;
 
     /**
-     * The data for a delivery receipt: the object that sends it, and the stanza's queue ID and number on the sending
-     * node.
+     * Everything that is needed to send a delivery receipt for a stanza.
+     *
+     * @param receipts collects and sends the receipts
+     * @param queueId the ID of the resend queue on the sending node
+     * @param number the stanza's position in that queue
      */
     public record Receipt(ComponentReceipts receipts, long queueId, int number) {}
 
@@ -42,8 +45,8 @@ public final class OtherNodeStanzaSource implements StanzaSource {
     }
 
     /**
-     * Returns whether the sender's node expects a delivery receipt for the stanza. Without one, that node resends the
-     * stanza to another connection of the component.
+     * Returns whether the node that sent this stanza expects a delivery receipt. If the receipt does not arrive, that
+     * node resends the stanza to another connection of the component.
      */
     public static boolean isTrackedBySender(Envelope envelope) {
         return envelope.source() instanceof OtherNodeStanzaSource remote && remote.receipt != null;

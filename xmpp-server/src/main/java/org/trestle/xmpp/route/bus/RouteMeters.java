@@ -50,8 +50,8 @@ public final class RouteMeters {
     }
 
     /**
-     * Counts available presence that was delivered but not recorded in the {@code DeliveredPresenceIndex}, because the ledger
-     * was full.
+     * Counts an available presence that was delivered, but not recorded in the {@code DeliveredPresenceIndex} because
+     * that index was full.
      */
     public void untracked() {
         untracked.increment();

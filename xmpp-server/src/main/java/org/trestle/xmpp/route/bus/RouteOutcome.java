@@ -10,7 +10,7 @@ public enum RouteOutcome {
     SENT_AFTER,
     /** Handled by a service of this server. */
     SERVED,
-    /** Answered with an error; {@code xmpp.route.bounced} counts the conditions. */
+    /** The stanza was answered with an error. The metric {@code xmpp.route.bounced} counts these by error condition. */
     BOUNCED,
     /** Dropped without an error; {@code xmpp.route.dropped} counts the reasons. */
     DROPPED

@@ -21,12 +21,12 @@ import org.trestle.xmpp.stanza.Stanza;
  */
 public final class RoutingFrameSender {
 
-    /** Identifies a congested link to another node as the reason why a sender is paused. */
+    /** The token with which a sender is paused while the connection to another node is congested. */
     private record Congestion(NodeId node) {}
 
     /**
-     * An IQ of up to this size from an anonymous sender is admitted with the priority of an account, so that call
-     * signaling continues on a congested link.
+     * The maximum size of an IQ from an anonymous sender that gets the higher priority of a registered account. This
+     * keeps call signaling working while the connection between two nodes is congested.
      */
     private static final int SMALL_STANZA_BYTES = 8 * 1024;
 
@@ -119,16 +119,16 @@ public final class RoutingFrameSender {
     }
 
     /**
-     * Leaves a stanza with the node bus until this node is serving again. The bus then passes it to
-     * {@code ReturnedStanzaHandler} for routing.
+     * Buffers a stanza in the node bus while this node is fenced. When the node is serving again, the bus passes the
+     * stanza to {@code ReturnedStanzaHandler}, which routes it. Returns false if the buffer is full.
      */
     public boolean keepUntilServing(Frame.RoutedStanza routed) {
         return bus.holdUntilServing(FrameCodec.encode(ByteBufAllocator.DEFAULT, routed));
     }
 
     /**
-     * Sends a flow control frame. Losing one is harmless: a paused sender resumes after a timeout (see
-     * {@code Endpoint}), and a sender that was not paused is asked again.
+     * Asks another node to pause or resume a sender. The frame may be lost without harm. If a resume frame is lost, the
+     * sender resumes after a timeout (see {@code Endpoint}). If a pause frame is lost, another one is sent later.
      */
     void flow(NodeId node, Frame.FlowControl flow) {
         bus.send(node, FrameCodec.encode(ByteBufAllocator.DEFAULT, flow));

@@ -15,11 +15,20 @@ public enum StanzaDropReason {
     SCREENED,
     /** A headline for an account without an available resource (RFC 6121 8.5.2.2.1). */
     HEADLINE_TO_NOBODY,
-    /** A stanza that was sent to several sessions, dropped for one session that has just ended. */
+    /**
+     * One copy of a stanza that was sent to several sessions. It is dropped because the session for which it was meant
+     * has just ended.
+     */
     COPY,
-    /** An unacknowledged message of an ended session, which other resources of the account have received. */
+    /**
+     * A message that an ended session had not acknowledged. It is not rerouted, because another resource of the account
+     * has already received it.
+     */
     ELSEWHERE,
-    /** Presence or an IQ response for a recipient that has stopped reading. The recipient's stream is closed. */
+    /**
+     * Presence or an IQ response that did not fit into the queue of a recipient that has stopped reading. The server
+     * also closes that recipient's stream.
+     */
     TO_SLOW,
     /** Unavailable presence that arrived after the server had already sent one on behalf of the ended session. */
     GOODBYE_TWICE,

@@ -23,8 +23,8 @@ import org.trestle.xmpp.route.delivery.StanzaBouncer;
  */
 final class ClosingConnectionBuffer {
     /**
-     * The longest time for which stanzas are held. They are normally released when the closing connection leaves the
-     * directory, but that cannot happen without a quorum.
+     * The maximum time for which stanzas are held back while a component connection closes. They are normally routed as
+     * soon as the connection has been removed from the directory, but that removal needs a quorum.
      */
     private static final int TIMEOUT_SECONDS = 5;
 
@@ -32,8 +32,8 @@ final class ClosingConnectionBuffer {
     private static final long MAX_HELD_BYTES = 32 << 20;
 
     /**
-     * How far a stanza had progressed towards the connection when the connection closed. Held stanzas are released in
-     * the order of these constants.
+     * How close a stanza had come to being written when the component connection closed. Stanzas that had come closer
+     * are older, so held-back stanzas are routed in the order of these constants.
      */
     private enum Stage {
         UNWRITTEN,
@@ -55,7 +55,10 @@ final class ClosingConnectionBuffer {
         }
     }
 
-    /** The stanzas that one sender's event loop holds back for the component. Confined to that event loop. */
+    /**
+     * The stanzas for a component that one event loop holds back while a connection of that component closes. Confined
+     * to that event loop.
+     */
     private static final class HeldStanzas {
         final Map<Stage, List<Envelope>> byStage = new EnumMap<>(Stage.class);
         long bytes;
@@ -68,7 +71,11 @@ final class ClosingConnectionBuffer {
     private final ComponentResendQueue.Rerouter next;
     private final Map<String, Closing> byDomain = new ConcurrentHashMap<>();
 
-    /** @param next routes a stanza that is not held, on the current event loop */
+    /**
+     * Creates an empty buffer.
+     *
+     * @param next continues the routing of a stanza that need not be held back; called on the current event loop
+     */
     ClosingConnectionBuffer(
             Supplier<EventExecutor> currentLoop,
             SessionMemory memory,
@@ -88,7 +95,10 @@ final class ClosingConnectionBuffer {
         }
     }
 
-    /** Releases the stanzas that are held for this connection. Thread-safe. */
+    /**
+     * Reports that a component connection has finished closing, so that the stanzas that were held back for it are
+     * routed. Thread-safe.
+     */
     void closed(String connection) {
         for (Closing closing : byDomain.values()) {
             if (closing.connection.equals(connection)) {
@@ -97,12 +107,18 @@ final class ClosingConnectionBuffer {
         }
     }
 
-    /** Routes or holds a stanza. Runs on the sender's event loop. */
+    /**
+     * Routes a stanza to a component, or holds it back if one of the component's connections is closing. Runs on the
+     * sender's event loop.
+     */
     void route(String domain, Envelope envelope, @Nullable String excludedConnection) {
         route(domain, envelope, excludedConnection, excludedConnection == null ? Stage.NEW : Stage.IN_FLIGHT);
     }
 
-    /** Like {@link #route}, for a stanza that the connection had accepted but not written. */
+    /**
+     * Routes or holds back a stanza that a closing component connection had accepted but not written; see
+     * {@link #route}.
+     */
     void routeUnwritten(String domain, Envelope envelope, String connection) {
         route(domain, envelope, connection, Stage.UNWRITTEN);
     }
@@ -134,8 +150,9 @@ final class ClosingConnectionBuffer {
         }
         HeldStanzas held = new HeldStanzas();
         closing.bySenderLoop.put(here, held);
-        // The release is scheduled first on the connection's event loop and then on this one. It therefore runs after
-        // every stanza that is still queued on its way to the connection or back from it.
+        // Once the connection has closed, route the held-back stanzas. The task passes through the connection's event
+        // loop first and then through this one. Any stanza that is still queued on either loop is therefore handled
+        // before it.
         closing.closed.thenRunAsync(() -> {}, closing.loop).thenRunAsync(() -> release(domain, closing, held), here);
         return held;
     }
@@ -148,9 +165,10 @@ final class ClosingConnectionBuffer {
     }
 
     /**
-     * Releases the held stanzas of connections that have been closing for too long, and forgets closed connections. A
-     * closed connection is remembered for a few seconds, because a busy event loop may not have received its unwritten
-     * stanzas yet and must still hold back newer ones. Called about once a second.
+     * Applies the timeout: if a connection has been closing for too long, the stanzas that were held back for it are
+     * routed. Also forgets connections that closed a few seconds ago. They are remembered that long because a busy
+     * event loop may still be waiting for its unwritten stanzas to come back, and must hold back newer ones until then.
+     * Called about once a second.
      */
     void tick() {
         byDomain.forEach((domain, closing) -> {

@@ -94,7 +94,10 @@ final class ComponentConnectionSelector {
         }
     }
 
-    /** Falls back to an older connection when a newer one is gone. */
+    /**
+     * Sends a stanza to an older connection of the component, because the newer one that was chosen has closed. If
+     * there is none, the stanza is buffered until the component reconnects, or bounced.
+     */
     private void routeToStandby(String domain, Envelope envelope, String closedConnection) {
         long below = Long.MAX_VALUE;
         for (ComponentConnectionEntry attachment : directory.attachments(domain)) {

@@ -24,9 +24,9 @@ public interface ComponentDelivery {
     void componentDisconnected(String domain);
 
     /**
-     * Reports that a connection accepts no more stanzas. Stanzas for its component are held until
-     * {@link #componentConnectionClosed}, so that none overtakes those that are rerouted. Runs on {@code loop}, the connection's
-     * event loop.
+     * Reports that a component connection accepts no more stanzas. New stanzas for the component are held back until
+     * {@link #componentConnectionClosed} is called, so that they cannot overtake the connection's unwritten stanzas,
+     * which are being rerouted. Runs on {@code loop}, the connection's event loop.
      */
     void componentConnectionClosing(String domain, String connection, EventExecutor loop);
 

@@ -102,15 +102,16 @@ final class ComponentReconnectBuffer implements Directory.Listener {
             return false;
         }
         if (!isReconnecting(domain) && !queue.isBlocked) {
-            // The component has reconnected in the meantime, so nothing else would release the queue.
+            // The component reconnected while this stanza was being buffered. Deliver the queue now, because no later
+            // event would do so.
             release(key, false);
         }
         return true;
     }
 
     /**
-     * Buffers a stanza that must wait behind older, unconfirmed stanzas, until {@link #drain} is called. Returns false
-     * if there is no room. Must be called on an event loop.
+     * Buffers a stanza until {@link #drain} is called, because it must not overtake older stanzas that have no delivery
+     * receipt yet. Returns false if there is no room. Must be called on an event loop.
      */
     boolean block(String domain, Envelope envelope) {
         StanzaQueue queue = queues.computeIfAbsent(new QueueKey(domain, loop.get()), known -> new StanzaQueue());

@@ -33,7 +33,10 @@ final class ComponentResendQueue {
      */
     private static final int RECEIPT_TIMEOUT_SECONDS = 10;
 
-    /** The limit of the unconfirmed stanzas of one event loop for one connection. */
+    /**
+     * The maximum total size of the stanzas that one event loop has sent to one component connection without getting a
+     * delivery receipt.
+     */
     private static final long MAX_UNCONFIRMED_BYTES = 32 << 20;
 
     /** Routes a stanza again, avoiding the connection {@code excludedConnection}. */
@@ -55,11 +58,13 @@ final class ComponentResendQueue {
 
         long unconfirmedBytes;
 
-        /** The number of confirmed stanzas that were removed from the queue. */
+        /** The number of stanzas that were removed from the queue after their delivery receipt had arrived. */
         int settled;
 
         volatile int written;
-        /** Whether newer stanzas are blocked until this queue is empty. */
+        /**
+         * Whether newer stanzas for the component are waiting until all stanzas in this queue have a delivery receipt.
+         */
         volatile boolean awaited;
 
         int secondsWithoutReceipt;
@@ -97,7 +102,10 @@ final class ComponentResendQueue {
     private final AtomicInteger lastQueueNumber = new AtomicInteger();
     private volatile boolean fenced;
 
-    /** The current queue for each component domain, per event loop. */
+    /**
+     * For each event loop, maps a component's domain to the resend queue that the loop currently uses for that
+     * component.
+     */
     private final FastThreadLocal<Map<String, ConnectionQueue>> currentQueues = new FastThreadLocal<>() {
         @Override
         protected Map<String, ConnectionQueue> initialValue() {
@@ -121,14 +129,17 @@ final class ComponentResendQueue {
         this.onUnknownOutcome = onUnknownOutcome;
     }
 
-    /** Returns whether this process created the queue, and is therefore responsible for its stanzas. */
+    /**
+     * Returns whether the resend queue with this ID was created by this process, and not before a restart. Only then
+     * can this process resend the queue's stanzas.
+     */
     boolean isOwn(long queue) {
         return (int) (queue >> Integer.SIZE) == processId;
     }
 
     /**
-     * Returns whether this event loop has unconfirmed stanzas for a connection other than the active one. They may have
-     * to be resent, so newer stanzas must wait.
+     * Returns whether this event loop still awaits delivery receipts from a connection that is no longer the
+     * component's active one. The stanzas without a receipt may have to be resent, so newer stanzas must wait.
      */
     boolean hasUnconfirmedElsewhere(String domain, @Nullable ComponentConnectionEntry active) {
         ConnectionQueue queue = currentQueues.get().get(domain);
@@ -138,14 +149,14 @@ final class ComponentResendQueue {
     }
 
     /**
-     * Arranges for the stanzas that wait behind this event loop's unconfirmed stanzas for a component to be routed as
-     * soon as those have been confirmed.
+     * Records that newer stanzas for a component are blocked. They are routed as soon as delivery receipts have arrived
+     * for all stanzas that this event loop sent to the component earlier.
      */
     void await(String domain) {
         ConnectionQueue queue = currentQueues.get().get(domain);
         if (queue != null) {
             queue.awaited = true;
-            unblockIfSettled(queue); // The receipt may already have arrived.
+            unblockIfSettled(queue); // The last delivery receipt may have arrived before the flag was set.
         }
     }
 
@@ -153,11 +164,11 @@ final class ComponentResendQueue {
     enum Outcome {
         SENT,
         /**
-         * The link or the queue has no room for a stanza of the sender's priority. The caller must bounce the stanza,
-         * and must not try another connection of the component.
+         * There is no room for a stanza of the sender's priority, either on the connection to the other node or in the
+         * resend queue. The caller must bounce the stanza, and must not try another connection of the component.
          */
         REFUSED,
-        /** The bus has not accepted the stanza. */
+        /** The stanza was not sent, because the node bus could not send it to the node of the component connection. */
         UNREACHABLE
     }
 
@@ -208,20 +219,23 @@ final class ComponentResendQueue {
         }
     }
 
-    /** Routes the stanzas that were blocked behind this queue. */
+    /** Routes the newer stanzas for the component that were waiting for this queue's delivery receipts. */
     private void unblock(ConnectionQueue queue) {
         queue.awaited = false;
         currentQueues.get().remove(queue.to.domain(), queue);
         reconnectBuffer.drain(queue.to.domain()).forEach(each -> rerouter.route(queue.to.domain(), each, null));
     }
 
-    /** Resends the unconfirmed stanzas of a closed connection, whose receipts have all arrived. Thread-safe. */
+    /**
+     * Resends the stanzas that a closed component connection has not confirmed. Called when no more delivery receipts
+     * can arrive for that connection. Thread-safe.
+     */
     void resendUnconfirmed(String connection) {
         resendUnconfirmed(queue -> queue.to.connection().equals(connection));
     }
 
     /**
-     * Resends the unconfirmed stanzas for the connections of a lost node, from which no more receipts will arrive.
+     * Resends the stanzas that were sent to component connections on a lost node and have no delivery receipt.
      * Thread-safe.
      */
     void nodeLost(NodeId node) {
@@ -270,8 +284,9 @@ final class ComponentResendQueue {
             queue.secondsWithoutReceipt = isConnected && !queue.awaited ? 0 : queue.secondsWithoutReceipt + 1;
             if (queue.secondsWithoutReceipt > RECEIPT_TIMEOUT_SECONDS) {
                 queue.secondsWithoutReceipt = 0;
-                // If the connection still exists, it may yet write its unconfirmed stanzas. Keep them in the queue, and
-                // release only the newer stanzas that wait behind them.
+                // The delivery receipts are overdue. A connection that still exists may yet write the unconfirmed
+                // stanzas, so keep those and route only the newer stanzas that were waiting for them. If the connection
+                // is gone, their outcome is unknown.
                 queue.loop.execute(isConnected ? () -> unblock(queue) : () -> end(queue, onUnknownOutcome));
             }
         }
@@ -288,8 +303,8 @@ final class ComponentResendQueue {
     }
 
     /**
-     * Records whether this node is serving. When the node recovers from fencing, all unconfirmed stanzas are passed to
-     * the handler for stanzas with an unknown outcome. Thread-safe.
+     * Records whether this node is serving. When the node recovers from fencing, it cannot know whether its unconfirmed
+     * stanzas were delivered, so it passes them all to the {@code onUnknownOutcome} handler. Thread-safe.
      */
     void serving(boolean now) {
         if (now && fenced) {

@@ -191,7 +191,10 @@ public final class ComponentRouter implements ComponentDelivery, Directory.Liste
         }
     }
 
-    /** Called about once a second. */
+    /**
+     * Rechecks the cluster's feature level, and applies the timeouts for buffered and unconfirmed stanzas. Called about
+     * once a second.
+     */
     public void tick() {
         checkFeatureLevel();
         closingConnections.tick();

@@ -37,7 +37,12 @@ public final class CommittedMessageDispatcher implements AutoCloseable {
     private final Consumer<ClientSession> beforeDelivery;
     private final UnappliedMessages unapplied;
 
-    /** @param beforeDelivery runs on a session's event loop before it gets a message, to send older offline messages */
+    /**
+     * Creates the dispatcher.
+     *
+     * @param beforeDelivery runs on a session's event loop before each archived message is delivered, so that older
+     *     offline messages can be sent first
+     */
     public CommittedMessageDispatcher(
             RouterDependencies dependencies,
             RoutingFrameSender link,
@@ -74,8 +79,8 @@ public final class CommittedMessageDispatcher implements AutoCloseable {
         } else if (endpoints.replicas().hasReplica(to.session())) {
             endpoints.replicas().appendFromLog(to.session(), message, index, 0, copy);
         } else if (!to.waiting() && to.node().equals(cluster.self()) && cluster.serving()) {
-            // The session has ended but is still in the directory, so reroute the message. This is skipped while the
-            // node is not serving, because it may be replaying old log entries.
+            // The directory still lists the session on this node, but it has ended, so reroute the message. A node that
+            // is not serving must not do this, because it may be replaying old log entries.
             cluster.bus().loop().execute(() -> reroute(to.session(), message, index, copy));
         }
     }
@@ -116,8 +121,8 @@ public final class CommittedMessageDispatcher implements AutoCloseable {
         } else if (result != Endpoint.Delivery.CLOSED) {
             bounces.bounce(message, StanzaBouncer.QUEUE_FULL);
         } else if (session.lifecycle().ownership() != SessionLifecycle.Ownership.MOVED) {
-            // Reroute only if the session has ended. One that has moved to another node gets the message from its
-            // replica.
+            // The session has ended, so reroute the message. A session that has moved to another node needs no
+            // rerouting, because the state that moves with it includes the message.
             reroute(session.id(), message, index, copy);
         }
     }

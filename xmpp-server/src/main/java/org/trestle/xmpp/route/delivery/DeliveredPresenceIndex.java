@@ -27,8 +27,8 @@ final class DeliveredPresenceIndex {
 
     private record ReceivedPresence(PresenceOrigin from, Jid to) {
         /**
-         * Estimates the heap that this entry occupies in both indexes, in bytes. Short addresses are not counted,
-         * because their objects are shared with the sessions.
+         * Estimates the heap that this entry occupies, in bytes, including its record in the index by sender. Short
+         * addresses are not counted, because their objects are shared with the sessions.
          */
         int footprint() {
             int chars = from.jid().toString().length() + to.toString().length();
@@ -41,8 +41,8 @@ final class DeliveredPresenceIndex {
     private static final int BYTES_PER_ADDRESS_CHAR = 4;
 
     /**
-     * A sender whose presence is tracked for fewer than this many recipients is treated as one priority level higher
-     * when an entry is added.
+     * The number of recipients below which a sender's presence is tracked with the next higher priority. This favors
+     * senders that use few entries when the index is nearly full.
      */
     private static final int FEW_ENTRIES = 4;
 
@@ -58,8 +58,9 @@ final class DeliveredPresenceIndex {
     }
 
     /**
-     * Returns whether this sender's presence is already tracked for the recipient, or can be. An anonymous sender that
-     * has {@link #FEW_ENTRIES} or more entries may use only the first half of the recipient's limit.
+     * Returns whether the index contains this sender's presence for the recipient, or has room to add it. Each
+     * recipient has a limit on its entries. An anonymous sender that is already tracked for {@link #FEW_ENTRIES} or
+     * more recipients is admitted only up to half of that limit.
      */
     boolean admits(PresenceOrigin from, Watcher receiver, Priority sender) {
         ReceivedPresence entry = new ReceivedPresence(from, receiver.to);
@@ -83,7 +84,10 @@ final class DeliveredPresenceIndex {
         return watchersBySender.getOrDefault(from, Set.of()).size() < FEW_ENTRIES;
     }
 
-    /** Adds an entry. Returns false if it is not {@linkplain #admits admitted}. */
+    /**
+     * Records that a recipient has received a sender's available presence. Returns false if the index has no room; see
+     * {@link #admits}.
+     */
     boolean add(PresenceOrigin from, Watcher receiver, Priority sender) {
         if (!admits(from, receiver, sender)) {
             return false;
@@ -142,7 +146,10 @@ final class DeliveredPresenceIndex {
         }
     }
 
-    /** Returns whether presence delivered to this recipient may have gone unrecorded for lack of room. */
+    /**
+     * Returns whether the index has no room for more entries of this recipient. If so, some of the presence that the
+     * recipient has received may not have been recorded.
+     */
     boolean isFull(String audience) {
         Set<ReceivedPresence> entries = receivedByAudience.get(audience);
         return (entries != null && entries.size() >= maxPerAudience) || !budget.admits(ENTRY_BYTES, Priority.ACCOUNT);
@@ -165,7 +172,10 @@ final class DeliveredPresenceIndex {
         return watchersBySender.keySet();
     }
 
-    /** Passes each entry of a receiving session or component to the callback. */
+    /**
+     * Calls {@code fromAndTo} with the sender and the recipient address of each available presence that a session or
+     * component has received.
+     */
     void forEach(String audience, BiConsumer<PresenceOrigin, Jid> fromAndTo) {
         Set<ReceivedPresence> entries = receivedByAudience.get(audience);
         if (entries != null) {

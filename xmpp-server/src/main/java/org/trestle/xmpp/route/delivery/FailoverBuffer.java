@@ -41,7 +41,7 @@ public final class FailoverBuffer implements Directory.Listener {
         long bytes;
     }
 
-    /** The buffers of one event loop, which only that loop modifies. */
+    /** The stanzas that one event loop has buffered, by session. Only that event loop modifies them. */
     private static final class LoopBuffer {
         final Map<String, SessionQueue> bySession = new ConcurrentHashMap<>();
         long bytes;
@@ -65,15 +65,16 @@ public final class FailoverBuffer implements Directory.Listener {
     }
 
     /**
-     * Buffers a stanza for a session that is failing over. Returns false if the buffer has no room, or if the session
-     * can receive stanzas now. In the second case, any stanzas that were buffered for it earlier are released first.
+     * Buffers a stanza for a session that is failing over. Returns false if the buffer is full or the session is not
+     * failing over. If it is not, any stanzas that were buffered for it earlier are delivered first, to preserve the
+     * order.
      *
      * @param mayBeArriving whether the stanza was routed to this node although the session is not registered here. The
      *     stanza is then buffered if the session is migrating to this node.
      */
     boolean buffer(Binding to, RecipientMode recipient, Envelope envelope, boolean mayBeArriving) {
         if (bus.hasPendingReturns()) {
-            bus.returnFramesNow(); // Undelivered stanzas are older than this one and must go first.
+            bus.returnFramesNow(); // Reroute the older stanzas that the node bus could not deliver first.
         }
         boolean mustWait = to.waiting() || (mayBeArriving && isIncoming.test(to.session()));
         if (!mustWait && buffersByLoop.isEmpty()) {
@@ -94,7 +95,7 @@ public final class FailoverBuffer implements Directory.Listener {
             return false;
         }
         if (buffered == null || !buffered.bySession.containsKey(to.session())) {
-            bus.returnFramesNow(); // Undelivered stanzas are older and must be buffered first.
+            bus.returnFramesNow(); // Buffer the older stanzas that the node bus could not deliver first.
         }
         LoopBuffer loopBuffer = buffersByLoop.getOrDefault(loop, new LoopBuffer());
         SessionQueue queue = loopBuffer.bySession.getOrDefault(to.session(), new SessionQueue());
@@ -116,8 +117,8 @@ public final class FailoverBuffer implements Directory.Listener {
     }
 
     /**
-     * Returns whether the session is still failing over, according to the current directory. The session may have moved
-     * just before its queue was created, and no later event would then release the queue.
+     * Returns whether the session is still failing over, according to the current directory. A new queue needs this
+     * check: if the session moved just before the queue was created, no later event would deliver the queued stanzas.
      */
     private boolean isStillWaiting(Binding read) {
         Binding now = directory.binding(read.account(), read.resource());

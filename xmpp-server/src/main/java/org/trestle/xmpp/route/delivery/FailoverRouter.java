@@ -68,7 +68,8 @@ public final class FailoverRouter implements FailoverRouting {
         } else if (undelivered.isDeliveredToOtherResource(message, copy, position, session)) {
             meters.dropped(StanzaDropReason.ELSEWHERE);
         } else {
-            // The hop count is 1 because the message was already stamped and carbon-copied when it was first routed.
+            // The hop count of 1 marks the message as already routed. It got its stanza ID and its carbon copies the
+            // first time, and must not get them again.
             rerouter.reroute(new Envelope(undelivered.withDelayStamp(message, at), null, 1), session);
         }
     }

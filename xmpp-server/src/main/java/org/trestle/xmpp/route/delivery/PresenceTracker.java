@@ -76,8 +76,9 @@ public final class PresenceTracker implements Directory.Listener {
     }
 
     /**
-     * Returns whether an available presence must be refused. This applies only to an anonymous sender whose presence is
-     * already tracked for several recipients, when the {@link DeliveredPresenceIndex} has no room for another entry.
+     * Returns whether an available presence must be refused because it cannot be tracked. That requires three
+     * conditions: the sender is anonymous, its presence is already tracked for several recipients, and the
+     * {@link DeliveredPresenceIndex} has no room for another entry.
      */
     boolean refuses(Presence presence, Envelope envelope, Endpoint endpoint) {
         Jid from = presence.from();
@@ -119,17 +120,18 @@ public final class PresenceTracker implements Directory.Listener {
     }
 
     /**
-     * Returns whether the sender is a user of another server. The domain alone does not decide this, because a
-     * component that has just been removed also looks remote; remote users are recognized by their anonymous priority.
+     * Returns whether the sender is a user of another server. Both its domain and its priority are checked, because the
+     * domain of a component that has just been removed also looks remote. Unlike components, remote users have the
+     * anonymous priority.
      */
     private boolean isFromRemoteUser(Jid from, Priority sender) {
         return sender == Priority.ANONYMOUS && isRemote.test(from.domain());
     }
 
     /**
-     * Stops tracking a sender whose unavailable presence is about to be delivered. Returns false if the presence is a
-     * duplicate, because the server has already sent one when the sender left the directory. Runs on the endpoint's
-     * event loop.
+     * Stops tracking a sender whose unavailable presence is about to be delivered. Returns false if that presence is a
+     * duplicate and must be dropped: the sender has left the directory, and the server has already sent unavailable
+     * presence on its behalf. Runs on the endpoint's event loop.
      */
     boolean onUnavailable(Presence presence, @Nullable StanzaSource source, Endpoint endpoint) {
         Jid from = presence.from();
@@ -153,7 +155,10 @@ public final class PresenceTracker implements Directory.Listener {
                 endpoint.audience(), isComponent(endpoint.audience()) ? to : endpoint.address());
     }
 
-    /** Records that a recipient has received a sender's presence. Returns false if the ledger has no room. */
+    /**
+     * Records that a recipient has received a sender's presence. Returns false if the {@link DeliveredPresenceIndex} is
+     * full.
+     */
     private boolean track(PresenceOrigin from, DeliveredPresenceIndex.Watcher watcher, Priority sender) {
         if (!ledger.add(from, watcher, sender)) {
             meters.untracked();
@@ -187,9 +192,9 @@ public final class PresenceTracker implements Directory.Listener {
     }
 
     /**
-     * Rechecks the senders that were missing from the directory when their presence arrived, after this node has caught
-     * up with the Raft log. Sends unavailable presence for those that are still missing. Without a quorum, the check is
-     * postponed.
+     * Sends unavailable presence for senders that had already ended when their available presence arrived. A sender
+     * that was missing from the directory at that time counts as ended only if it is still missing once this node has
+     * caught up with the Raft log. Without a quorum, the check is postponed.
      */
     public void verifySenders() {
         if (unverified.isEmpty()) {
@@ -227,9 +232,9 @@ public final class PresenceTracker implements Directory.Listener {
     }
 
     /**
-     * Records presence that another node has delivered to a component which also has a connection on this node. The
-     * entry is added even if that connection is not in this node's directory yet. An entry that turns out to be
-     * unneeded is removed when the sender ends.
+     * Records presence that another node has delivered to a component, because that component also has a connection on
+     * this node. This node's directory may not list that connection yet, so the presence is recorded without checking
+     * for it. An unneeded entry is removed when its sender ends.
      */
     public void seen(Frame.PresenceSeen seen) {
         DeliveredPresenceIndex.Watcher watcher =
@@ -275,8 +280,9 @@ public final class PresenceTracker implements Directory.Listener {
     }
 
     /**
-     * When a component connects to another node, tells that node whose presence the component has received. That node
-     * needs this information if its connection becomes the active one.
+     * Handles a new connection of a component on another node. If the component also has a connection here, this node
+     * sends that node the list of senders whose presence the component has received. That node needs the list if the
+     * new connection becomes the active one.
      */
     @Override
     public void attached(ComponentConnectionEntry attachment) {
@@ -319,8 +325,9 @@ public final class PresenceTracker implements Directory.Listener {
     }
 
     /**
-     * Returns whether the recipient has the presence of a newer session of the same JID. On a node that is behind in
-     * the log, that presence can arrive before the end of the older session.
+     * Returns whether the recipient has already received presence from a newer session with the sender's full JID. If
+     * this node lags behind in the Raft log, that presence can arrive before this node learns that the older session
+     * has ended.
      */
     private boolean hasPresenceOfSuccessor(Jid from, DeliveredPresenceIndex.Watcher watcher) {
         Binding now =

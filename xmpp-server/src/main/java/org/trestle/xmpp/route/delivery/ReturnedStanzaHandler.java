@@ -22,11 +22,11 @@ import org.trestle.xmpp.stanza.Stanza;
 
 /**
  * Handles the stanzas that the node bus returns to this node because their destination node, or this node, was lost
- * while they were in flight. The most recent of them may have arrived nevertheless.
+ * while they were in flight. The most recent of these stanzas may have arrived nevertheless.
  *
  * <p>A message for an account is rerouted or stored, because a duplicate with the same ID is better than a loss. An IQ
- * request is bounced instead: its sender can retry, and executing a request twice is worse than reporting an unknown
- * outcome. So is a stanza for a component, unless {@code ComponentResendQueue} resends it.
+ * request is bounced, because its sender can retry, and executing a request twice is worse than reporting an unknown
+ * outcome. A stanza for a component is bounced too, unless {@code ComponentResendQueue} resends it.
  */
 public final class ReturnedStanzaHandler {
     private final Directory directory;
@@ -39,7 +39,12 @@ public final class ReturnedStanzaHandler {
     private final LongPredicate isOwn;
     private final FastThreadLocal<@Nullable Message> previousCopy = new FastThreadLocal<>();
 
-    /** @param isOwn whether the component resend queue of this process is responsible for the stanzas with this queue ID */
+    /**
+     * Creates the handler.
+     *
+     * @param isOwn tests whether a queue ID belongs to this process's {@code ComponentResendQueue}, which then resends
+     *     the stanza itself
+     */
     public ReturnedStanzaHandler(
             Directory directory,
             LocalDomains domains,
@@ -65,7 +70,7 @@ public final class ReturnedStanzaHandler {
      */
     public void returned(NodeBus.ReturnedFrame returnedFrame) {
         if (!FrameCodec.isStanza(returnedFrame.frame())) {
-            return; // Control frames and replication records are obsolete by now.
+            return; // Only stanzas are rerouted. Returned control frames and replication records are obsolete.
         }
         Frame frame = FrameCodec.decode(returnedFrame.frame());
         if (frame instanceof Frame.Tracked tracked) {
@@ -87,27 +92,28 @@ public final class ReturnedStanzaHandler {
         if (survivor != null) {
             resendToSurvivor(survivor, routed, returnedFrame);
         } else if (returnedFrame.acknowledged()) {
-            return; // The stanza had been delivered, and its recipient's session ended with the lost node.
+            return; // Do not reroute: the lost node acknowledged the stanza, and the recipient's session has ended.
         } else if (!domains.test(to.domain())) {
             handleUnknownComponentOutcome(stanza);
         } else if (stanza instanceof Message message) {
             message(message, to, routed, returnedFrame);
         } else if (stanza instanceof Presence) {
-            meters.dropped(StanzaDropReason.PRESENCE_TO_NOBODY); // A new session probes for presence itself.
+            // Drop the presence. The recipient's next session probes for the current presence itself.
+            meters.dropped(StanzaDropReason.PRESENCE_TO_NOBODY);
         } else {
             bounceOrResend(stanza);
         }
     }
 
     /**
-     * Returns the directory entry of the stanza's recipient if that session has outlived the loss of its node, because
-     * it is failing over or has moved. Otherwise returns null.
+     * Returns the directory entry of the recipient's session if that session has survived the loss of its node, that
+     * is, if it is failing over or has moved to another node. Otherwise returns null.
      */
     private @Nullable Binding survivor(Jid to, Frame.RoutedStanza routed, NodeBus.ReturnedFrame returnedFrame) {
         String endpoint = routed.endpoint();
-        // Resend even an acknowledged stanza if it has a sequence number, by which the session can drop a duplicate.
-        // The recipient's node may have lost its quorum at the same time as this node, and the directory may not show
-        // that yet.
+        // Resend a stanza with a sequence number even if the recipient's node has acknowledged it. That node may have
+        // lost its quorum at the same time as this node, although the directory does not show it yet. The session uses
+        // the sequence number to drop a duplicate.
         boolean isInDoubt = returnedFrame.acknowledged() && routed.number() != 0;
         Binding now = currentSession(to, endpoint);
         return now != null
@@ -186,7 +192,8 @@ public final class ReturnedStanzaHandler {
     /** Handles a stanza that a component may or may not have received. */
     public void handleUnknownComponentOutcome(Stanza stanza) {
         if (stanza instanceof Presence presence && presence.type() == Presence.Type.UNAVAILABLE) {
-            router.reroute(new Envelope(stanza, null, 1), ""); // Duplicate unavailable presence is harmless.
+            // Resend it, because a duplicate unavailable presence is harmless.
+            router.reroute(new Envelope(stanza, null, 1), "");
         } else {
             bounceOrResend(stanza);
         }

@@ -74,8 +74,9 @@ public final class StanzaDispatcher {
     public boolean deliverTo(Binding session, RecipientMode recipient, Envelope envelope) {
         boolean isLocal = isLocal(session.node());
         Endpoint here = isLocal ? endpoints.get(session.session()) : null;
-        // Another node may apply the move of a session to this node before this node does. Sending its stanza to the
-        // previous node would pass it back and forth until the hop limit bounces it.
+        // The session may be moving to this node. Another node can apply that move's log entry before this node does,
+        // and then sends the session's stanzas here. Buffer them in that case. Forwarding them to the previous node
+        // would pass them back and forth until they exceed the hop limit and are bounced.
         boolean mayBeArriving = isLocal ? here == null : envelope.source() instanceof OtherNodeStanzaSource;
         if (failoverBuffer.buffer(session, recipient, envelope, mayBeArriving)) {
             return true;
@@ -238,8 +239,8 @@ public final class StanzaDispatcher {
     }
 
     /**
-     * Closes the recipient's stream, because its queue is full and this stanza is of a kind that must not be refused;
-     * see {@link QueueAdmission#isRefusable}.
+     * Drops the stanza and closes the recipient's stream. Called when the recipient's queue is full, and the stanza is
+     * of a kind that cannot be bounced instead; see {@link QueueAdmission#isRefusable}.
      */
     private void overrun(Endpoint endpoint, Envelope envelope) {
         skipped(endpoint, envelope);
@@ -271,8 +272,9 @@ public final class StanzaDispatcher {
     }
 
     /**
-     * Returns the directory entry of the intended session if it has moved away, is failing over, or has just arrived
-     * here.
+     * Looks up a session to which a stanza could not be delivered locally. Returns its directory entry if another
+     * attempt can succeed, because the session has moved to another node, is failing over, or has just arrived here.
+     * Otherwise returns null.
      */
     private @Nullable Binding movedSession(String endpoint, @Nullable Endpoint tried, Stanza stanza) {
         Jid to = stanza.to();

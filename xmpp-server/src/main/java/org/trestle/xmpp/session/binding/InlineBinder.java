@@ -73,8 +73,8 @@ final class InlineBinder implements InlineBindOperations {
     }
 
     /**
-     * Builds the resource {@code tag/client}. The tag is only a human-readable hint, so it is omitted if it is too long
-     * or not valid in a resource.
+     * Builds a resource of the form {@code tag/client} from the Bind 2 tag and the client's identifier. The tag is only
+     * a human-readable hint, so it is omitted if it is too long or not valid in a resource.
      */
     private static String resource(BareJid account, String tag, String client) {
         try {

@@ -48,7 +48,12 @@ final class ResourceBinder {
     private final Predicate<BareJid> isInfrastructure;
     private final RandomIdGenerator names = new RandomIdGenerator();
 
-    /** @param isInfrastructure see {@link PreSessionStreamHooks#isInfrastructure} */
+    /**
+     * Creates the binder.
+     *
+     * @param isInfrastructure tests whether an account belongs to a program such as the Jitsi focus; see
+     *     {@link PreSessionStreamHooks#isInfrastructure}
+     */
     ResourceBinder(
             Sessions sessions,
             Cluster cluster,
@@ -182,7 +187,8 @@ final class ResourceBinder {
             if (failed != null || session.isClosed()) {
                 failed(claim, session, failed);
             } else if (binding.isEmpty()) {
-                // Another session bound the resource first, so this session has no directory entry to remove.
+                // Another session bound the resource first, so this one has no directory entry. Mark it as established,
+                // so that closing it does not try to remove an entry.
                 session.lifecycle().establish();
                 session.closed();
                 resolveConflict(claim, jid);

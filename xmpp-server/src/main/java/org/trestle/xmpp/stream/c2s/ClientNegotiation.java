@@ -116,8 +116,9 @@ final class ClientNegotiation {
 
     void authenticated(SaslStep.Success success) {
         account = BareJid.of(success.username(), domain());
-        // A login against an external directory can itself delete the old account of a previous owner of the name.
-        // Ignore such a deletion if the client's password belongs to the account that exists now.
+        // The account may have been deleted during this login. A login against an external user directory can do that
+        // itself, if the name used to belong to another user. If the client's password belongs to the account that
+        // exists now, ignore the deletion.
         long deletions = host.accountDeletions();
         if (host.isDeletedSince(account, deletionsSeen) && host.mechanisms().isCurrent(domain(), success)) {
             deletionsSeen = deletions;

@@ -158,7 +158,8 @@ final class ClientProtocol implements StreamProtocolHandler {
         BareJid account = negotiation.account();
         int maxBytes = (account == null ? limits.beforeAuthentication() : limits.afterAuthentication()).maxBytes();
         Element.Builder element = Element.of("limits", "urn:xmpp:stream-limits:0");
-        // Announce no size limit if the account has a raised one, because that applies only on some transports.
+        // Omit max-bytes for an account that may send larger stanzas than the default. Its higher limit applies only on
+        // some transports, so no single value would be correct.
         if (account == null || host.maxStanzaBytes(account) <= maxBytes) {
             element.child("max-bytes", Integer.toString(maxBytes));
         }

@@ -35,8 +35,9 @@ public interface InlineBindOperations {
     CompletionStage<List<Element>> enableFeatures(StreamListener session, Element request);
 
     /**
-     * Sends stanzas that were queued before the client enabled stream management, and includes them in the session's
-     * XEP-0198 count, because the client counts them. Must be called on the session's event loop.
+     * Sends the stanzas that were queued before the client enabled stream management. They are added to the session's
+     * count of sent stanzas (XEP-0198), because the client receives them after {@code <enabled/>} and counts them. Must
+     * be called on the session's event loop.
      */
     void sendCounted(StreamListener session, List<Stanza> stanzas);
 

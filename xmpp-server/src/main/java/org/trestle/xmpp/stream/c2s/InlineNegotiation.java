@@ -49,7 +49,11 @@ final class InlineNegotiation {
         this.additionalData = additionalData;
     }
 
-    /** @param token the FAST token that was issued for this login, or null */
+    /**
+     * Resumes a session or binds a resource, as the client has requested, and then finishes the login.
+     *
+     * @param token the FAST token (XEP-0484) that was issued for this login, or null
+     */
     void run(@Nullable FastToken token) {
         if (token != null) {
             results.add(Element.of("token", Sasl2Request.FAST)
@@ -86,7 +90,7 @@ final class InlineNegotiation {
         if (result instanceof ResumeResult.Resumed resumed) {
             results.add(StreamManagementFeature.resumed(id, resumed.handled()));
             negotiation.bound();
-            // No stream features follow, because the former stream continues (XEP-0198 9.2).
+            // No stream features follow the success element, because the resumed stream continues (XEP-0198 9.2).
             stream.open(resumed.listener(), () -> sendSuccess(sessions.addressOf(resumed.listener())));
         } else if (result instanceof ResumeResult.Failed failed) {
             results.add(StreamManagementFeature.failed(failed.condition(), failed.handled()));
@@ -122,7 +126,12 @@ final class InlineNegotiation {
         negotiation.sendFeatures();
     }
 
-    /** @param answers the responses of the inline features, or null if one of them could not be enabled */
+    /**
+     * Opens the stream for the new session, and sends {@code <success/>} followed by the queued stanzas.
+     *
+     * @param answers the responses of the inline features, or null if one of them could not be enabled; the stream is
+     *     then closed instead
+     */
     private void open(BindResult.Bound bound, Element bind, @Nullable List<Element> answers) {
         StreamListener session = bound.listener();
         negotiation.bound();

@@ -19,8 +19,10 @@ final class LoginAdmission {
     private boolean admitted;
 
     /**
-     * @param handshake the handshake that the gate has already admitted for the connection's TLS negotiation, or null
-     *     if there is none
+     * Creates the admission state of one login.
+     *
+     * @param handshake the slot in the {@link HandshakeGate} that the connection already got for its TLS handshake, or
+     *     null if it has none
      */
     LoginAdmission(HandshakeGate gate, Admission.Ticket ticket, @Nullable Handshake handshake) {
         this.gate = gate;

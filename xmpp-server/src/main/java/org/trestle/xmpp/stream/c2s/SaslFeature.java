@@ -48,10 +48,10 @@ final class SaslFeature implements StreamFeature {
     /** The server's operations for SASL2 and Bind 2, or null if SASL2 is not offered on this stream. */
     private @Nullable InlineBindOperations inline;
 
-    /** The namespace of the profile in which the latest attempt was made. */
+    /** The namespace of the latest authentication attempt, which shows whether it used classic SASL or SASL2. */
     private String profile = Namespaces.SASL;
 
-    /** The request of the current SASL2 attempt and its FAST part, if any. */
+    /** The client's request for the current SASL2 attempt, or null. {@link #fast} handles its FAST (XEP-0484) part. */
     private @Nullable Sasl2Request request;
 
     private @Nullable FastLogin fast;
@@ -61,8 +61,8 @@ final class SaslFeature implements StreamFeature {
     private int declined;
     private String mechanism = "";
     /**
-     * The latest attempt that ended before any credentials were checked. It is not reported as a failed login while the
-     * peer may still succeed with another mechanism.
+     * The failure of the latest authentication attempt, if that attempt ended before any credentials were checked. It
+     * is not reported as a failed login yet, because the client may still succeed with another mechanism.
      */
     private SaslStep.@Nullable Failure open;
 
@@ -314,8 +314,8 @@ final class SaslFeature implements StreamFeature {
     }
 
     /**
-     * Reports a failed login immediately. An attempt that ended before any credentials were checked is reported only if
-     * no later attempt succeeds.
+     * Reports a failed authentication attempt to the login listener. If the attempt ended before any credentials were
+     * checked, the report is postponed, and is made only if no later attempt succeeds.
      */
     private void reportFailure(SaslStep.Failure failed) {
         if (failed.cause().isFailedLogin()) {

@@ -38,7 +38,11 @@ public final class WebSocketBoshAcceptor {
     private final ListenerStreamRegistry endpoint;
     private volatile boolean accepting = true;
 
-    /** @param loops see {@link org.trestle.net.NettyTransportSelector#group} */
+    /**
+     * Creates the acceptor.
+     *
+     * @param loops the event loops for the streams; see {@link org.trestle.net.NettyTransportSelector#group}
+     */
     public WebSocketBoshAcceptor(EventLoopGroup loops, ClientSettings settings, ClientStreamBackend host) {
         this.loops = loops;
         this.settings = settings;

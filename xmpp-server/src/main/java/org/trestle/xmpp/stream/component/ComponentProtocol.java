@@ -35,8 +35,9 @@ final class ComponentProtocol implements StreamProtocolHandler {
     public void header(StartTag tag) {
         String requested = ClientHeader.domain(tag.attribute("to"));
         domain = requested;
-        // Some components use the jabber:client namespace and expect it in the response. Accept it only if the header
-        // has no version attribute. A header with a version comes from an XMPP client, which is refused on this port.
+        // Some components open their stream with the jabber:client namespace and expect it in the response. Accept that
+        // namespace only if the header has no version attribute. A header with a version comes from an XMPP client,
+        // which is refused on this port.
         boolean asClients = tag.defaultNamespace().equals(Namespaces.CLIENT) && tag.attribute("version") == null;
         content = asClients ? Namespaces.CLIENT : Namespaces.COMPONENT;
         StreamError error = ClientHeader.nameError(tag, content);

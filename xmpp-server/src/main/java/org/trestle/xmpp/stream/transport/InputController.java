@@ -81,7 +81,7 @@ public final class InputController {
         update();
     }
 
-    /** Called when the connection has closed. */
+    /** Stops passing on input. Called when the connection has closed. */
     public void stop() {
         mode = Mode.NOTHING;
     }

@@ -18,7 +18,10 @@ import org.trestle.xmpp.stream.WriteListener;
  * once, so that many small stanzas need only one system call and one TLS record.
  */
 public final class OutputBatcher {
-    /** A batch of this size is passed to the channel, where it counts as pending output. */
+    /**
+     * The size at which a batch is written to the channel without waiting for the end of the event loop iteration. Its
+     * bytes then count as the channel's pending output.
+     */
     private static final int MAX_BATCH_BYTES = 16 * 1024;
 
     /**
@@ -51,7 +54,9 @@ public final class OutputBatcher {
     private int stanzas;
 
     /**
-     * @param connection not called until there is output
+     * Creates a batcher.
+     *
+     * @param connection supplies the channel's context; it is not called until there is output
      * @param framed whether each element is a separate WebSocket message that declares its namespace
      */
     public OutputBatcher(Supplier<ChannelHandlerContext> connection, boolean framed) {
@@ -112,11 +117,11 @@ public final class OutputBatcher {
         batch = null;
         expect(buffer);
         if (blocked || bytes >= LARGE_BYTES) {
-            buffer.capacity(buffer.writerIndex()); // Trim it: spare capacity would use memory that is not counted.
+            buffer.capacity(buffer.writerIndex()); // Free the spare capacity, which the memory limits do not count.
         }
         context().write(buffer, promise());
-        // Flush large output early, except with a write listener. A flush here would notify the listener of a written
-        // stanza before the code that is sending the stanza has recorded it.
+        // Flush a large amount of pending output early. Skip this if there is a write listener: it would be told that a
+        // stanza was written before the code that is sending the stanza has recorded it.
         if (buffers != null && watch == null && !blocked && pending() >= LARGE_BYTES) {
             context().flush();
         }
@@ -176,7 +181,10 @@ public final class OutputBatcher {
         }
     }
 
-    /** Returns the bytes that the channel and its TLS handler hold. */
+    /**
+     * Returns the number of bytes that were written to the channel, including its TLS handler, but have not reached the
+     * socket yet.
+     */
     private long pending() {
         ChannelOutboundBuffer outbound = context().channel().unsafe().outboundBuffer();
         return outbound == null ? 0 : outbound.totalPendingWriteBytes();
@@ -241,7 +249,9 @@ public final class OutputBatcher {
         }
     }
 
-    /** Sizes the next buffer on the assumption that the next batch resembles this one. */
+    /**
+     * Sets the capacity of the next batch's buffer from the size of the batch in {@code out}, with some room to spare.
+     */
     private void expect(ByteBuf out) {
         int bytes = out.readableBytes();
         expected = Math.max(MIN_BUFFER_BYTES, Math.min(bytes + bytes / 4, MAX_BATCH_BYTES + MIN_BUFFER_BYTES));

@@ -70,7 +70,10 @@ public record WebClient(
         return peer + " " + query;
     }
 
-    /** Returns the index of the colon before the port, or the length if there is no port. */
+    /**
+     * Returns the index at which the host name ends in a {@code host:port} string. That is the index of the colon, or
+     * the string's length if it has no port.
+     */
     private static int end(String host) {
         int colon = host.lastIndexOf(':');
         return colon > host.lastIndexOf(']') ? colon : host.length();

@@ -65,7 +65,10 @@ public final class BoshBody {
         return rid;
     }
 
-    /** Returns an integer attribute, capped at {@code max}, which is also the default. */
+    /**
+     * Returns the value of an integer attribute, but at most {@code max}. Returns {@code max} if the attribute is
+     * missing or malformed.
+     */
     int atMost(String name, int max) {
         return (int) Math.min(number(tag, name, max), max);
     }

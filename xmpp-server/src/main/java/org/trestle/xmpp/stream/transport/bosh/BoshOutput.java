@@ -60,7 +60,7 @@ final class BoshOutput {
     }
 
     /**
-     * Reports the buffer's memory to {@code next} from now on. The previous listener is told that its share is zero.
+     * Reports the buffer's memory to {@code next} from now on. The previous listener gets a last report of zero bytes.
      */
     void watch(BufferUsageListener next) {
         if (listener != null) {

@@ -78,8 +78,10 @@ public final class BoshTransport implements StreamTransport {
     private long lastActivityNanos;
 
     /**
-     * The server resources that are assigned to a session.
+     * The resources that the server assigns to a BOSH session.
      *
+     * @param sid the BOSH session ID
+     * @param ticket the session's slot in the connection limits
      * @param gone called once, when the session can no longer answer requests
      */
     public record Resources(String sid, EventLoop loop, Admission.Ticket ticket, Runnable gone) {}
@@ -235,7 +237,8 @@ public final class BoshTransport implements StreamTransport {
         flushPlanned = false;
         for (BoshWindow.Request oldest = window.oldest(); !closed && oldest != null; oldest = window.oldest()) {
             if (oldest.disconnected().isDone()) {
-                answer(BoshResponses.EMPTY); // The client has disconnected, so the output waits for the next request.
+                // The request's connection has closed. Keep the output for the next request.
+                answer(BoshResponses.EMPTY);
             } else if ((isBusy() && !ending) || !isDue()) {
                 break;
             } else {
@@ -271,7 +274,7 @@ public final class BoshTransport implements StreamTransport {
     }
 
     private void sendResponse() {
-        // The attributes of the first response already include an acknowledgement.
+        // Add an ack attribute, except to the first response, whose attributes already contain one.
         String ack = parameters.acknowledged() && !attributes.contains(" ack=") ? window.acknowledgement() : "";
         byte[] body = BoshResponses.body(attributes + report + ack, output.drain());
         report = "";

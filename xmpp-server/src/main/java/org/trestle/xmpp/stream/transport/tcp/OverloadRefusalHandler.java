@@ -42,9 +42,10 @@ final class OverloadRefusalHandler extends ChannelInboundHandlerAdapter {
     private final ByteBuffer alert;
 
     /**
-     * The number of connections let through in the current accept batch; {@link #passedBefore} is the number for the
-     * previous batch. These connections may not have reached the handshake queue yet, so they are added to its length.
-     * Otherwise a whole batch would be let through when the queue has only one free slot.
+     * The number of connections that were not refused in the current batch of accepted connections;
+     * {@link #passedBefore} is the number for the previous batch. They may not have joined the queue of login
+     * handshakes yet, so they are added to its length in the overload check. Otherwise a whole batch would be admitted
+     * when the queue has only one free slot.
      */
     private int passed;
 

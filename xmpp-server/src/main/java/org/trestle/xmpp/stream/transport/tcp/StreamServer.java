@@ -202,7 +202,7 @@ public final class StreamServer {
         return internet(socket == null ? null : socket.address());
     }
 
-    /** Returns the admission state and the counters of this server. */
+    /** Returns the registry that admits, tracks and counts the streams of this server. */
     public ListenerStreamRegistry endpoint() {
         return initializer.endpoint;
     }

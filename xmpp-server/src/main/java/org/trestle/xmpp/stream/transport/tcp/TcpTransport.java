@@ -281,7 +281,7 @@ public final class TcpTransport extends ChannelInboundHandlerAdapter implements 
         return input.receivedSinceLastCheck();
     }
 
-    /** Returns the number of bytes received after the current element. */
+    /** Returns the number of input bytes that follow the current element and have not been parsed yet. */
     int buffered() {
         return tokenizer.buffered();
     }
