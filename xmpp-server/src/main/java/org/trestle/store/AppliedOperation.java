@@ -1,8 +1,8 @@
 package org.trestle.store;
 
 /**
- * A store operation together with the sequence number and time that it received in the Raft log. All nodes see the same
- * values.
+ * A store operation together with the sequence number and timestamp that were assigned to it in the Raft log. All nodes
+ * see the same values.
  */
 public interface AppliedOperation {
 
@@ -11,7 +11,10 @@ public interface AppliedOperation {
     /** Returns the number of the operation. The operations of a cluster are numbered consecutively from 1. */
     long sequence();
 
-    /** Returns the time of the operation in milliseconds since 1970. It never decreases from one to the next. */
+    /**
+     * Returns the time of the operation in milliseconds since 1970. It is never earlier than that of the previous
+     * operation.
+     */
     long time();
 
     /**

@@ -49,7 +49,10 @@ public record ArchiveQuery(
         return new Builder(archive);
     }
 
-    /** Returns whether the query excludes records other than by paging. */
+    /**
+     * Returns whether the query has a filter: a peer, a time range or a condition on IDs. The paging parameters do not
+     * count as filters.
+     */
     public boolean isFiltered() {
         return peer != null
                 || start > 0

@@ -4,11 +4,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of a {@link KeyQuery}.
+ * One page of an owner's key-value records, as selected by a {@link KeyQuery}.
  *
  * @param version the version of the owner's records before the read, for {@link StoreWrite#ifUnchanged}. Several owners
  *     share one version number, so a write for another owner can also change it
- * @param ownerBytes the size of all keyed records of the owner, as counted towards the quota
+ * @param ownerBytes the size of all key-value records of the owner, as counted towards the quota
  * @param complete false if more records match but were cut off by the query's maximum or by {@link #MAX_BYTES}
  */
 public record KeyedPage(String owner, long version, long ownerBytes, List<KeyedRecord> records, boolean complete) {

@@ -4,7 +4,7 @@ package org.trestle.store;
 public final class StoreException extends RuntimeException {
     private static final long serialVersionUID = 1L;
 
-    /** The reasons, with the stanza error that fits each. */
+    /** The reasons why a read or write can fail. Each constant names the stanza error that a client should receive. */
     public enum Reason {
         /** An ID in a query is not in the archive: {@code item-not-found}. */
         NOT_FOUND,

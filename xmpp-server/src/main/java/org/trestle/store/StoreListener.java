@@ -2,15 +2,19 @@ package org.trestle.store;
 
 import java.util.List;
 
-/** Observes the store's writes on every node, in log order. It runs on the apply thread and must not block. */
+/**
+ * Observes the store's writes on every node, in log order. It runs on the thread that applies the Raft log, and must
+ * not block.
+ */
 @FunctionalInterface
 public interface StoreListener {
 
     /**
-     * Receives the operations of one command. The command's table writes are already visible, and the watchers of those
-     * tables are notified afterwards. A read that starts now sees these operations.
+     * Receives the store operations of one Raft log entry. A store read that starts now sees these operations. The
+     * entry's writes to the replicated tables are also visible already, but the watchers of those tables are notified
+     * only after this call.
      *
-     * @param index the log index of the command, as in {@code Row.version()} and {@code Tables.Outcome.index()}
+     * @param index the log index of the entry, as in {@code Row.version()} and {@code Tables.Outcome.index()}
      */
     void applied(long index, List<AppliedOperation> operations);
 

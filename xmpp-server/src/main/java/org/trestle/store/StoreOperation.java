@@ -56,7 +56,7 @@ public sealed interface StoreOperation {
     /** Deletes the keyed record with this key or, with {@code prefix}, all whose keys start with it. */
     record Delete(String owner, String key, boolean prefix) implements StoreOperation {}
 
-    /** Deletes all archives and keyed records of an owner. */
+    /** Deletes all archives and key-value records of an owner (an account or a room). */
     record DeleteOwner(String owner) implements StoreOperation {}
 
     /** Deletes everything, before a backup is restored. */

@@ -22,19 +22,20 @@ public interface StoreWrite {
     StoreWrite add(StoreOperation operation);
 
     /**
-     * Makes the write conditional on the owner's keyed records being unchanged since {@code page} was read. If the
-     * commit is not applied, the caller reads again and retries. Pass every page on which the write is based.
+     * Makes this write conditional: it is applied only if the owner's key-value records have not changed since
+     * {@code page} was read. Otherwise, the caller must read again and retry. Call this method for every page on which
+     * the write is based.
      *
-     * <p>The write is then also checked against the owner's quota. Records in these pages that the write replaces or
-     * deletes count as freed space.
+     * <p>A conditional write is also checked against the owner's quota. Records in these pages that the write replaces
+     * or deletes count as freed space.
      */
     StoreWrite ifUnchanged(KeyedPage page);
 
     /**
      * Adds this write's operations to a change. Several writes may be added to one change, but at most one of them may
-     * modify keyed records or delete an owner.
+     * modify key-value records or delete an owner's data.
      *
-     * @throws StoreException if a quota or limit refuses the write, or the store is not available; the change is then
+     * @throws StoreException if the write exceeds a quota or limit, or the store is not available; the change is then
      *     unmodified. Deletions and {@link StoreOperation.Notice} operations are never refused for lack of space
      */
     void addTo(Change.Builder change);
@@ -42,7 +43,7 @@ public interface StoreWrite {
     /** Commits this write alone. Fails with the exceptions of {@link #addTo} and of {@link Tables#commit}. */
     CompletionStage<Tables.Outcome> commit();
 
-    /** Returns a change that consists of this write; see {@link #addTo}. */
+    /** Returns a new {@link Change} that contains only this write's operations; see {@link #addTo}. */
     default Change toChange() {
         Change.Builder change = Change.of();
         addTo(change);

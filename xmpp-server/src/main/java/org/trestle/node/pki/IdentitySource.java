@@ -92,8 +92,8 @@ public final class IdentitySource {
     }
 
     /**
-     * Reinstalls the certificate if the files from which the operator installed it have changed. Returns null if they
-     * are unchanged or unusable.
+     * Checks the files from which the operator installed the certificate, and installs them again if they have changed.
+     * Returns the newly installed certificate, or null if the files are unchanged or unusable.
      */
     public LocalNodeSettings.@Nullable Certificate installRenewed(
             LocalNodeSettings.@Nullable Certificate installed, ServerIdentity present, @Nullable String domain) {

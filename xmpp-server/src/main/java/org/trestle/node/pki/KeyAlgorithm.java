@@ -37,7 +37,7 @@ record KeyAlgorithm(String name, Support support) {
         EVERYBODY,
         /** Only some clients can connect: OpenSSL, GnuTLS and Java can, but browsers and phones cannot. */
         FEW,
-        /** Java cannot use the key for a server. */
+        /** No client can connect, because Java cannot use this type of key in a TLS server. */
         NOBODY
     }
 

@@ -47,7 +47,7 @@ public final class NodeCertificates {
     /** A CA from which the node orders certificates automatically. */
     @FunctionalInterface
     public interface Issuer {
-        /** Returns the issued identity, or null if there is none. */
+        /** Returns the key and certificate that this CA has issued to the node, or null if there are none. */
         @Nullable
         ServerIdentity issued(Instant now) throws PkiException;
 
@@ -148,8 +148,8 @@ public final class NodeCertificates {
     }
 
     /**
-     * Reinstalls the node's certificate if the files from which the operator installed it have changed. Returns null if
-     * they are unchanged or unusable.
+     * Checks the files from which the operator installed the node's certificate, and installs them again if they have
+     * changed. Returns the newly installed certificate, or null if the files are unchanged or unusable.
      */
     public LocalNodeSettings.@Nullable Certificate installRenewed(LocalNodeSettings state) {
         return source.installRenewed(state.certificate(), own(), domain());
@@ -165,7 +165,7 @@ public final class NodeCertificates {
         listeners.forEach(Runnable::run);
     }
 
-    /** Calls {@code read} after each reload of the certificates, on the thread that reloaded them. */
+    /** Registers a listener that is called after each reload of the certificates, on the thread that reloaded them. */
     public void onReload(Runnable read) {
         listeners.add(read);
     }
@@ -199,8 +199,8 @@ public final class NodeCertificates {
     }
 
     /**
-     * Keeps the self-signed certificate for the internal domains that ACME orders omit, because programs may have been
-     * configured to trust that certificate.
+     * Assigns the self-signed certificate to the internal domains that are left out of the node's ACME certificate.
+     * Programs that connect to these domains may have been configured to trust the self-signed certificate.
      */
     private void keepSelfSignedForOmittedDomains(ServerIdentity fresh, Map<String, ServerIdentity> byDomain) {
         try {

@@ -161,7 +161,8 @@ public final class PkiCommands implements Capability {
         PkiFile file = files.find(request.terminal(), request.argument(0));
         String name = EncryptedKeys.unlockedName(file, EncryptedKeys.KEY);
         if (name == null) {
-            // This call throws a more specific error if the file does not contain a key.
+            // This call is made only for its exception: if the file contains no key, it throws a more specific error
+            // than the one below.
             EncryptedKeys.unlock(file, new char[0]);
             throw new ConsoleException(file.name() + " is not locked");
         }

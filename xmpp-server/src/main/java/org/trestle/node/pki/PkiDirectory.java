@@ -289,7 +289,8 @@ public final class PkiDirectory {
     }
 
     /**
-     * Removes the certificate folders that are not in {@code folders}, and all files that were not completely written.
+     * Deletes leftover temporary files, and the folders of all installed certificates except those named in
+     * {@code folders}.
      */
     public void keepOnly(Set<String> folders) throws PkiException {
         for (String file : names(Files::isRegularFile)) {

@@ -133,7 +133,7 @@ final class PkiReader {
                 return der(name, decoded);
             }
         } catch (IllegalArgumentException notBase64) {
-            // The text is not Base64 either; the error is reported below.
+            // The text is neither PEM nor plain Base64. The exception below reports that.
         }
         throw new PkiException(
                 name + " holds neither keys nor certificates: no line -----BEGIN …----- (PEM), and no DER");

@@ -19,8 +19,8 @@ public final class PublicNames {
     private static final Logger LOG = LoggerFactory.getLogger(PublicNames.class);
 
     /**
-     * The name of the replicated table of public names. The leading dot marks it as a table that a node may discard
-     * when it joins a cluster.
+     * The name of the replicated table of public names. The leading dot means that a node may discard its rows in this
+     * table when it joins another cluster.
      */
     private static final String TABLE = ".public-names";
 

@@ -43,8 +43,9 @@ public final class ResolvedRefusalTracker {
     }
 
     /**
-     * Returns whether no call bridge has connected since the given refused login, whose bridge is unknown. A connection
-     * by another bridge hides the problem only briefly, because the refused bridge soon retries and is refused again.
+     * Returns whether a refused login by an unidentified call bridge is still unresolved. It counts as resolved once
+     * any call bridge has connected after the time {@code refused}. If that was a different bridge, the problem is
+     * hidden only briefly, because the refused bridge soon retries and is refused again.
      */
     public boolean isUnresolved(Instant refused) {
         return refused.isAfter(lastConnection);

@@ -57,7 +57,7 @@ public record SessionPage(long total, long offset, List<ConnectionInfo> found, L
         return new SessionPage(total, offset, found, List.of());
     }
 
-    /** Combines the pages of two nodes that start after the same JID. */
+    /** Merges this page with a page from another node. Both pages must start after the same JID. */
     SessionPage merge(SessionPage other, int limit) {
         return new SessionPage(
                 total + other.total,

@@ -39,7 +39,7 @@ public final class SessionQuery {
     /**
      * Creates the query service and registers its RPC handlers.
      *
-     * @param entries the fallback for nodes that do not respond
+     * @param entries lists the connections of a node that does not respond, from the replicated session directory
      * @param localConnections supplies this node's connections
      * @param executor builds the replies to other nodes
      */

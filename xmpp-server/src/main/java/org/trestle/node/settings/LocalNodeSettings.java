@@ -53,12 +53,12 @@ public record LocalNodeSettings(
             LocalSyslogSettings.NONE);
 
     /**
-     * The names of a certificate's files in the node's file store.
+     * The names of an installed certificate's files in the node's {@code pki} directory.
      *
      * @param folder the subdirectory that holds the files; null if they are at the top level, where older versions put
      *     them
-     * @param sources the source files in the same order, which are watched for renewals; empty if this node cannot read
-     *     them
+     * @param sources the paths from which the key, the certificate and the bundle were installed, in that order. They
+     *     are watched for renewals. The list is empty if this node cannot read them
      */
     public record Certificate(
             String key,
@@ -136,7 +136,10 @@ public record LocalNodeSettings(
         return new LocalNodeSettings(enabled, listen, certificate, turn, dns, all, syslog);
     }
 
-    /** Returns the subdirectories of the file store that are in use. */
+    /**
+     * Returns the subdirectories of the node's {@code pki} directory that hold the installed XMPP and TURN
+     * certificates.
+     */
     public Set<String> folders() {
         return Stream.of(certificate, turn.certificate())
                 .filter(Objects::nonNull)

@@ -37,7 +37,9 @@ public final class LocalNodeSettingsManager implements AutoCloseable {
     private final Map<String, TaskMonitor> monitors = new ConcurrentHashMap<>();
     private volatile LocalNodeSettings state;
 
-    /** One step of a change. */
+    /**
+     * An action that the manager runs as part of a settings change, and that may fail with a message for the operator.
+     */
     @FunctionalInterface
     public interface Step {
         void run() throws ConsoleException;

@@ -34,7 +34,10 @@ final class ConsoleAcceptBackoff {
         }
     }
 
-    /** Logs the first of consecutive failures, and returns how long to wait. */
+    /**
+     * Records a failure to accept a connection, and returns how long to wait before the next attempt. Only the first of
+     * several consecutive failures is logged.
+     */
     Duration failed(IOException cause) {
         if (!failing) {
             failing = true;

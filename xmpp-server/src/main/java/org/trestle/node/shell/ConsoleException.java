@@ -8,8 +8,8 @@ public final class ConsoleException extends Exception {
     private static final long serialVersionUID = 1L;
 
     /**
-     * The category of the error; null means {@link ErrorCategory#INVALID}. The default is null because the command-line
-     * programs load only one jar, which does not contain {@link ErrorCategory}.
+     * The category of the error; null means {@link ErrorCategory#INVALID}. Null is used in place of that constant
+     * because the command-line programs also use this class, and {@link ErrorCategory} is not on their class path.
      */
     private final @Nullable ErrorCategory category;
 

@@ -97,7 +97,7 @@ final class OperatorFileWriter {
         }
     }
 
-    /** Deletes the file if it is unfinished. */
+    /** Closes the file, and deletes its temporary copy if {@link #finish} has not completed it. */
     void end() throws IOException {
         channel.close();
         Files.deleteIfExists(temporary);

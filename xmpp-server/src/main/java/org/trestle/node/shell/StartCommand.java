@@ -41,9 +41,9 @@ public final class StartCommand {
     }
 
     /**
-     * Returns the {@code runuser} prefix that runs a command as the data directory's owner, or an empty string if that
-     * is the current user. The prefix is also empty for root: a node never needs to run as root, and a volume that root
-     * owns may be writable by a group.
+     * Returns the {@code runuser} prefix that runs a command as the owner of the data directory. Returns an empty
+     * string if the owner is the current user or root. A node never needs to run as root, and a directory that root
+     * owns may still be writable through its group.
      */
     private static String as(String owner, String currentUser) {
         return owner.equals(currentUser) || owner.equals("root")

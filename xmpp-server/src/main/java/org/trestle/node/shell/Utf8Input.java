@@ -55,7 +55,8 @@ public final class Utf8Input {
     }
 
     /**
-     * Returns the path with this name. It is built from a URI because only an absolute file URI can carry raw bytes.
+     * Converts a file name to a path, encoding the name as UTF-8 regardless of the locale. In other locales the path is
+     * built from an absolute file URI, because only such a URI can carry raw bytes.
      */
     public static Path path(String name) {
         if (UTF_8) {

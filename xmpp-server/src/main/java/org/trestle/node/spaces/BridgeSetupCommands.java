@@ -169,9 +169,9 @@ public final class BridgeSetupCommands implements Capability {
     }
 
     /**
-     * Returns the default name of this node's call bridge. Each node needs a different name, because only the newest
-     * connection with a name receives stanzas. Guests see the name in the JID of a call, so it must not reveal the host
-     * name.
+     * Returns the default name of this node's call bridge, which is derived from a hash of the node ID. The name must
+     * differ between nodes, because among connections with the same name only the newest receives stanzas. It must not
+     * reveal the host name, because guests see it in the JID of a call.
      */
     private static String defaultName(NodeId node) {
         UUID hash = UUID.nameUUIDFromBytes(node.value().getBytes(StandardCharsets.UTF_8));

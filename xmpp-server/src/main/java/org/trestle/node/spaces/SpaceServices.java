@@ -23,7 +23,12 @@ public record SpaceServices(
         JoinLinks links,
         InstantSource clock) {
 
-    /** @param defaultOrigin see {@link JoinLinks} */
+    /**
+     * Creates the stores for a cluster.
+     *
+     * @param defaultOrigin supplies the origin (scheme, host and port) of join links when the guest policy has no URL;
+     *     see {@link JoinLinks}
+     */
     public static SpaceServices of(
             Cluster cluster, InstantSource clock, SecureRandom random, Supplier<@Nullable String> defaultOrigin) {
         GuestPolicyStore policy = new GuestPolicyStore(cluster.tables());

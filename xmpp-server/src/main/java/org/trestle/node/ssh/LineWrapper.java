@@ -41,8 +41,8 @@ final class LineWrapper {
     }
 
     /**
-     * Returns the indentation for the continuation lines of {@code line}: the start of the value after a label, or else
-     * the start of the last table column.
+     * Returns the number of spaces by which the continuation lines of a wrapped line are indented. In a line of the
+     * form "label : value", they align with the value. In a table row, they align with the last column.
      */
     private static int column(String line, int width) {
         int gap = line.lastIndexOf("  ", width - MIN_COLUMN_WIDTH);

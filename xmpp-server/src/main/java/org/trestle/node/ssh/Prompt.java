@@ -34,7 +34,7 @@ final class Prompt {
     private final LineReader reader;
     private ConsoleCommand.Permission right = ConsoleCommand.Permission.LOOK;
 
-    /** The available commands and argument values. */
+    /** The commands and argument values that the prompt offers in Tab completion and help. */
     record Help(List<ConsoleCommand<?>> verbs, CompletionSuggester.Values values) {
         CompletionSuggester of(ConsoleCommand.Permission right) {
             return new CompletionSuggester(
@@ -45,8 +45,9 @@ final class Prompt {
         }
 
         /**
-         * Returns whether a typed line may contain a secret. A line that matches no command may be mistyped, so it
-         * counts as secret if it has as many words as some command needs to reach its secret argument.
+         * Returns whether a typed line may contain a secret, such as a password argument. A line that matches no
+         * command may be a mistyped one. Such a line counts as secret if it has enough words to include the secret
+         * argument of any command.
          */
         boolean isSecret(List<String> typed) {
             CommandMatcher commands = new CommandMatcher(verbs);

@@ -105,9 +105,9 @@ final class SftpFileAccessor implements SftpFileSystemAccessor, SftpEventListene
                 return download(client, name);
             }
             requireWriteAccess(client, file);
-            // Refuse to append to an existing file, because an upload always starts empty. Requests without a handle
-            // (opened == null) are let through and have no effect: OpenSSH's scp sends one to set the file's length
-            // after an upload.
+            // Refuse to append to an existing file, because an upload always starts empty. The check is skipped for a
+            // request without an SFTP file handle (opened == null), which has no effect. OpenSSH's scp sends such a
+            // request after an upload, to set the file's length.
             if (opened != null
                     && files.has(name)
                     && (opened.isOpenAppend() || options.contains(StandardOpenOption.APPEND))) {

@@ -37,8 +37,8 @@ import org.trestle.xmpp.stream.LoginListener;
 public final class SshService implements Capability {
     private static final Logger log = LoggerFactory.getLogger(SshService.class);
     /**
-     * The maximum number of threads. A shell needs a second thread while it runs a command, and the threads of a closed
-     * connection end a moment later.
+     * The maximum number of threads, three per channel. A shell uses two threads while it runs a command. The third is
+     * headroom for the threads of closed connections, which take a moment to end.
      */
     private static final int MAX_THREADS = 3 * SshConnectionLimiter.MAX_OPEN_CHANNELS;
 
@@ -56,10 +56,10 @@ public final class SshService implements Capability {
     private final List<Subscription> changes = new ArrayList<>();
 
     /**
-     * The dependencies.
+     * The dependencies of the SSH service.
      *
-     * @param portState the state that {@code user ssh} shows
-     * @param mechanisms the SASL mechanisms of the client port, whose rate limits also apply here
+     * @param portState the state of the SSH port, which the command {@code user ssh} shows
+     * @param mechanisms the SASL mechanisms of the XMPP client port, whose rate limits also apply to SSH logins
      */
     public record Dependencies(
             NodeConfig config,

@@ -27,7 +27,7 @@ final class SshShell extends SshChannelProgram {
     private final Executor threads;
 
     /**
-     * The dependencies.
+     * The dependencies of the shell.
      *
      * @param node the node name shown in the prompt
      */

@@ -35,8 +35,8 @@ final class ArchivePager {
                         query.pageAfter(previous == null ? null : previous.id()).build())
                 .exceptionallyCompose(failure ->
                         // If the last record of the previous page has been deleted, its ID cannot be used for paging,
-                        // so continue from its timestamp. Records with that timestamp may be read twice. That is
-                        // harmless, because importing a record again replaces it.
+                        // so continue from its timestamp. Records with that timestamp may then appear twice in the
+                        // backup. That is harmless, because the restore replaces the first copy with the second.
                         previous != null
                                         && FailureCauses.cause(failure) instanceof StoreException known
                                         && known.reason() == StoreException.Reason.NOT_FOUND

@@ -27,8 +27,10 @@ public final class MemberRemovalGuard implements Membership {
     private final ToLongFunction<NodeId> soleCopies;
 
     /**
-     * @param soleCopies returns the number of uploaded files that only the given member holds; 0 if no other member
-     *     could copy them now
+     * Wraps {@code membership}.
+     *
+     * @param soleCopies returns the number of uploaded files whose only copy is on the given member. It returns 0 if
+     *     the files cannot be copied at the moment, for example because that member is down
      */
     public MemberRemovalGuard(
             Membership membership, Cluster cluster, ReplicatedStore store, ToLongFunction<NodeId> soleCopies) {
@@ -51,9 +53,12 @@ public final class MemberRemovalGuard implements Membership {
     }
 
     /**
-     * Checks that a member can leave without endangering stored data. Fails if it holds the only copy of an uploaded
-     * file, or if too few remaining members have finished copying the store. {@code force} overrides the check, unless
-     * the leaving member has the only complete copy of the store: waiting for the others then avoids the loss.
+     * Checks that a member can leave without endangering stored data. Fails if the member holds the only copy of an
+     * uploaded file, or if too few remaining members have a complete replica of the message store.
+     *
+     * <p>{@code force} overrides these failures, with one exception: it does not apply if the leaving member has the
+     * only complete replica. In that case, the operator can avoid data loss by waiting until the other members have
+     * copied it.
      */
     CompletionStage<Void> check(NodeId leaving, boolean force, Consumer<String> progress) {
         long files = soleCopies.applyAsLong(leaving);

@@ -25,8 +25,10 @@ import org.trestle.store.replica.ReplicatedStore;
 
 /**
  * The section of a backup that holds the message archives and profiles, as a list of operations that recreate them. The
- * store is read with ordinary queries while clients keep writing. Restored records keep their IDs. These never collide
- * with new IDs, which derive from the new cluster's key or from later positions in the store.
+ * store is read with ordinary queries while clients keep writing.
+ *
+ * <p>Restored records keep their IDs. Records that are added after a restore cannot get the same IDs, because an ID is
+ * derived from the cluster's secret key and the record's position, and at least one of the two differs.
  */
 public final class StoreBackup implements BackupSection {
     private static final int NAMES_PER_READ = 1_000;

@@ -173,8 +173,8 @@ public final class StoreCommands implements Capability {
         ReadBarrier.await(cluster, request);
         StoreWrite write = store.write();
         long messages = 0;
-        // List all archives of this owner. A room's archive name cannot be derived from its JID alone, because it
-        // depends on the room's identity.
+        // List all archives of this owner, instead of computing the archive's name. For a room, the name cannot be
+        // computed from the JID alone.
         for (ArchiveName archive :
                 StoreBackup.await(store.archivesAfter(new ArchiveName(owner, ""), MAX_ARCHIVES_PER_OWNER))) {
             if (archive.owner().equals(owner)) {

@@ -11,7 +11,7 @@ import org.trestle.store.sqlite.StoreTotals;
  * The result of {@code xmpp store status}. This class also defines the output fields of the other {@code xmpp store}
  * commands.
  *
- * @param available whether all members have a store
+ * @param available whether all cluster members support the message store
  * @param admits whether a majority of the members has space for new data
  */
 record StoreReport(boolean available, boolean admits, List<MemberReplicaHealth> members) {

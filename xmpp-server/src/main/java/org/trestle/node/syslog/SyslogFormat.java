@@ -13,7 +13,7 @@ final class SyslogFormat {
     /** The message size in bytes that every receiver should accept (section 6.1). */
     private static final int MAX_MESSAGE_BYTES = 2048;
 
-    /** Declares that the message is UTF-8 (section 6.4). */
+    /** The byte order mark, which declares that a syslog message is encoded in UTF-8 (RFC 5424 section 6.4). */
     private static final char BYTE_ORDER_MARK = '\uFEFF';
 
     private static final int MAX_HOST_CHARS = 255;

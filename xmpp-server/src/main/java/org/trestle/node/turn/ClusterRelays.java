@@ -53,8 +53,8 @@ public final class ClusterRelays implements ExternalServices, AutoCloseable {
     private static final Duration REFRESH_INTERVAL = Duration.ofSeconds(4);
 
     /**
-     * The delay between a change and the refresh. It lets all components of this node see the change, and batches
-     * several changes.
+     * The delay between a change in the cluster and the reload of the list of relays. The delay gives the rest of this
+     * node time to see the change, and lets one reload cover several changes.
      */
     private static final Duration REFRESH_DELAY = Duration.ofMillis(100);
 

@@ -52,7 +52,8 @@ public final class NodeRelay {
     /**
      * The current addresses of the relay.
      *
-     * @param relayed all addresses on which it has ever had relayed ports, because allocations may remain on them
+     * @param relayed every address on which the relay has had relayed ports. Former addresses stay in the set, because
+     *     allocations may still use them
      */
     private record Placement(RelayPlan plan, Set<InetAddress> relayed, HostAddressWatcher watch) {}
 

@@ -134,7 +134,10 @@ public final class RelayLauncher {
         return ports;
     }
 
-    /** Waits for the relay. The calling thread must be allowed to block. */
+    /**
+     * Waits for an asynchronous operation of the relay and returns its result. The calling thread must be allowed to
+     * block.
+     */
     static <T> T await(CompletionStage<T> stage) throws ConsoleException {
         return await(stage, TIMEOUT);
     }

@@ -65,7 +65,7 @@ final class RelayLifecycle {
         }
     }
 
-    /** A change of the relay. */
+    /** An action that starts, stops or reconfigures the relay. */
     @FunctionalInterface
     private interface Step {
         void take() throws ConsoleException;
@@ -170,9 +170,9 @@ final class RelayLifecycle {
     }
 
     /**
-     * Restarts the relay with the previous settings after a failed change, unless it was disabled before. If the
-     * restart also fails, that exception is added to {@code refused} as suppressed, so the operator still sees the
-     * original error.
+     * Restarts the relay with the previous settings after a failed change. Does nothing if those settings disable the
+     * relay. If the restart also fails, its exception is added to {@code refused} as a suppressed exception, so the
+     * operator still sees the original error.
      */
     private void rollBack(LocalTurnSettings before, ConsoleException refused) {
         if (!enabled(before)) {

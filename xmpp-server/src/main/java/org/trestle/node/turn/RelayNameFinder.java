@@ -98,7 +98,10 @@ public final class RelayNameFinder implements AutoCloseable {
         }
     }
 
-    /** Returns the first of {@code names} that resolves to a relay with this plan, or an empty string. */
+    /**
+     * Returns the first of {@code names} that resolves to one of the relay's listen addresses or to its advertised
+     * address. Returns an empty string if none does.
+     */
     static String search(RelayPlan where, List<String> names, Resolver resolver) {
         Set<InetAddress> relayAddresses = new HashSet<>(where.listen());
         relayAddresses.add(where.advertisedAddress());

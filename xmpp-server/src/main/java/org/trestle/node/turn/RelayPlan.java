@@ -48,9 +48,10 @@ public record RelayPlan(
     }
 
     /**
-     * Returns a copy of this plan with {@code port} as the port that TURN shares with XMPP. {@code addresses} are the
-     * addresses on which that port listens. If they include neither a wildcard nor the relay's local address, the copy
-     * has no shared port.
+     * Returns a copy of this plan in which TURN shares {@code port} with XMPP. The port is used only if it is reachable
+     * at the relay's local address; otherwise the copy has no shared port.
+     *
+     * @param addresses the addresses on which the shared port listens; a wildcard address counts as reachable
      */
     public RelayPlan withShared(int port, Collection<InetAddress> addresses) {
         boolean isReachable =

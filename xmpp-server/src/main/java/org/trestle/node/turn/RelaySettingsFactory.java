@@ -16,7 +16,7 @@ import org.trestle.turn.relay.PortPool;
 import org.trestle.turn.relay.RelaySettings;
 import org.trestle.turn.stun.TransportAddress;
 
-/** Converts a plan into the settings of the relay module. */
+/** Converts a {@link RelayPlan}, which holds a relay's addresses and ports, into the settings of the TURN server. */
 final class RelaySettingsFactory {
     private static final int DEFAULT_LIFETIME = 600;
     private static final int MAX_LIFETIME = 3600;

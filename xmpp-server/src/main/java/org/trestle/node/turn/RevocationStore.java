@@ -10,12 +10,14 @@ import org.trestle.turn.credentials.Revocation;
 import org.trestle.turn.credentials.SharedKey;
 
 /**
- * Stores the revocations of users' time-limited TURN credentials. Each revocation has a unique generation number from a
- * counter, and records the newest shared key at that time.
+ * Stores the revocations of users' time-limited TURN credentials. These credentials are derived from shared keys. Each
+ * revocation takes a unique generation number from a counter, and records which shared key was the newest at that time.
  *
- * <p>Adding a shared key also writes the counter, so it conflicts with a concurrent revocation and the recorded key is
- * never out of date. A revocation is deleted once its recorded key and all older keys are retired, because no
- * credential from before the revocation is valid then.
+ * <p>A revocation is deleted once its recorded key and all older keys are retired, because all credentials that it
+ * revoked are then invalid anyway.
+ *
+ * <p>This relies on the recorded key really being the newest. Adding a key therefore also writes the counter, so that
+ * it conflicts with a concurrent revocation.
  */
 final class RevocationStore {
     static final String TABLE = ".turn-revoked";
@@ -51,8 +53,8 @@ final class RevocationStore {
     }
 
     /**
-     * Adds to {@code change} a revocation of the credentials issued to {@code name} with any existing shared key.
-     * {@code keys} must be the complete current set of keys.
+     * Adds to {@code change} a row that revokes all credentials issued so far to the user {@code name}. {@code keys}
+     * must be the complete current set of shared keys.
      */
     void add(Change.Builder change, String name, Collection<SharedKey> keys) {
         long generation = count(change, 1);

@@ -36,7 +36,9 @@ public interface TurnControl {
     /** Returns the current realm. */
     String realm();
 
-    /** Returns the record of refusals and key usage on this node. */
+    /**
+     * Returns the journal that records the requests that this node's relay has refused, and the use of each shared key.
+     */
     RelayEventLogger journal();
 
     /** Returns the current status of the relay. */
@@ -70,8 +72,8 @@ public interface TurnControl {
     void restart() throws ConsoleException;
 
     /**
-     * Sends packets through the relays of these nodes over each of the given transports. An empty name selects nodes
-     * automatically.
+     * Tests connectivity by sending packets from the relay on node {@code from} to the relay on node {@code to}, over
+     * each of the given transports. If a node name is empty, suitable nodes are selected automatically.
      */
     List<ClusterRelayProber.ProbeReport> probe(String from, String to, List<Protocol> transports)
             throws ConsoleException;

@@ -69,8 +69,8 @@ public final class TurnIdentity {
     }
 
     /**
-     * Reinstalls the relay's certificate if the files from which the operator installed it have changed. Returns null
-     * if they are unchanged or unusable.
+     * Checks the files from which the operator installed the relay's certificate, and installs them again if they have
+     * changed. Returns the newly installed certificate, or null if the files are unchanged or unusable.
      */
     LocalNodeSettings.@Nullable Certificate installRenewed(LocalTurnSettings state) {
         return source.installRenewed(state.certificate(), now(), null);

@@ -58,8 +58,9 @@ public final class TurnMeters implements AutoCloseable {
     }
 
     /**
-     * Registers the usage and limit metrics for the relay's connections, buffers and allocations. The relay counts
-     * refusals itself, so its counts are copied into the refusal metric whenever the usage is read.
+     * Registers the usage and limit metrics for the relay's connections, buffers and allocations. The relay keeps its
+     * own counts of what it refused at these limits. Those counts are copied into the metrics whenever a usage metric
+     * is read.
      */
     private void budgets() {
         NetLimits limits = RelayHeapLimit.limits(turn.config());

@@ -40,8 +40,8 @@ public final class TurnTables implements AutoCloseable {
     private static final String KEYS = "turn-keys";
 
     /**
-     * The name of the replicated table that holds the automatically generated shared key. The leading dot marks it as a
-     * table that a node may discard when it joins a cluster.
+     * The name of the replicated table that holds the automatically generated shared key. The leading dot means that a
+     * node may discard its rows in this table when it joins another cluster.
      */
     private static final String GENERATED_KEYS = ".turn-keys";
 
@@ -65,8 +65,10 @@ public final class TurnTables implements AutoCloseable {
     private volatile CachedSnapshot read = new CachedSnapshot(-1, CredentialSnapshot.EMPTY);
 
     /**
-     * A cached snapshot of the credentials. {@code after} is the number of table changes seen when it was built, and
-     * shows whether it is stale.
+     * A cached snapshot of the credentials.
+     *
+     * @param after the value of the tables' change counter when the snapshot was built; the snapshot is stale once the
+     *     counter has advanced
      */
     private record CachedSnapshot(long after, CredentialSnapshot credentials) {}
 

@@ -100,7 +100,10 @@ public final class UploadDiagnostics implements AlarmTracker.Source {
         return findings;
     }
 
-    /** Returns whether the links name an IP address, and clients have requested upload slots without using any of them. */
+    /**
+     * Returns whether clients appear to reject the upload URLs because their host is an IP address. This is assumed if
+     * the URLs have such a host, upload slots have been issued, and none of the slots has received a file.
+     */
     private boolean isAddressRefused() {
         return IP_ADDRESS_ORIGIN.matcher(String.valueOf(uploads.origin())).matches()
                 && uploads.store.totals().files() > 0

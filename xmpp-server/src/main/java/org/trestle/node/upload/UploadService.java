@@ -99,8 +99,8 @@ public final class UploadService implements FileServices.Uploads, AutoCloseable 
     }
 
     /**
-     * Returns the number of uploaded files whose only copy is on this member. Returns 0 if those files cannot be copied
-     * now anyway: the member is down, it is the only member, or this node is not serving.
+     * Returns the number of uploaded files whose only copy is on the given member. Returns 0 whenever no files can be
+     * copied from that member: if it is down, if it is the only member, or if this node is out of service.
      */
     public long soleCopies(NodeId member) {
         List<ClusterStatus.Peer> peers = cluster.status().peers();

@@ -90,8 +90,8 @@ public final class UserTokenCommands {
                             + " with a token; \"xmpp user tokens " + jid + "\" lists the clients");
         }
         Await.appliedEverywhere(cluster, accounts.tokens().revoke(jid, client));
-        // End the sessions of these clients. A resource assigned by Bind 2 (XEP-0386) ends with the client's name,
-        // which identifies them.
+        // End the sessions of the clients whose tokens were revoked. They are found by their resource: a resource
+        // assigned by Bind 2 (XEP-0386) ends with the client's name.
         for (Binding session : cluster.directory().bindings(jid)) {
             if (clients.stream().anyMatch(session.resource()::endsWith)) {
                 Await.appliedEverywhere(

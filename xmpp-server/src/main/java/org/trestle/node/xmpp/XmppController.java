@@ -44,8 +44,8 @@ public final class XmppController implements XmppControl {
         }
         settingsSubscription =
                 dependencies.settings().watch(() -> dependencies.changes().submit(this::reloadKeys));
-        // When the node starts serving, queue a task that waits for the XMPP ports to open. The READY log line is
-        // queued behind that task, so it appears only once the ports are open.
+        // Delay the READY log line until the XMPP ports are open. When the node starts serving, this listener queues a
+        // task that waits for the ports, and the log line is queued behind that task.
         serving = dependencies
                 .cluster()
                 .onServing(serves -> dependencies.changes().submit(this::awaitPorts));

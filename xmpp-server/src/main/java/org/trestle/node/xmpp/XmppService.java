@@ -133,7 +133,10 @@ public final class XmppService {
         awaitPorts();
     }
 
-    /** Moves all streams to other nodes until this is called with null. This also applies if XMPP is started later. */
+    /**
+     * Redirects all streams to the nodes in {@code targets}; null cancels the redirection. If XMPP is not running, the
+     * setting takes effect when it starts.
+     */
     void evacuate(@Nullable RedirectTargets targets) {
         evacuationTargets = targets;
         XmppServer running = server;

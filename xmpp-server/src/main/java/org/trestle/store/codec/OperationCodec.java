@@ -4,8 +4,8 @@ import org.trestle.store.ArchiveEntry;
 import org.trestle.store.StoreOperation;
 
 /**
- * Encodes an operation for the log, the store's files and backups. The numeric codes must never change, and a new kind
- * of operation needs a new feature level.
+ * Encodes store operations for the Raft log, the SQLite files and backups. The numeric codes of the operation types
+ * must never change. A new type requires a new cluster feature level, because older nodes cannot decode it.
  */
 public final class OperationCodec {
     private static final int APPEND = 1;

@@ -48,7 +48,10 @@ public final class RecordIds {
         return BASE64.encodeToString(encrypt.update(block.array()));
     }
 
-    /** Returns the position that an ID stands for, or null if {@link #id} did not produce it for this archive. */
+    /**
+     * Decodes a record ID to the record's position (time and sequence number). Returns null if {@link #id} did not
+     * produce the ID for this archive.
+     */
     public @Nullable RecordPosition position(ArchiveName archive, String id) {
         byte[] encrypted;
         try {

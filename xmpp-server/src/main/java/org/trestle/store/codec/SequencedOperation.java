@@ -16,7 +16,10 @@ public record SequencedOperation(long sequence, long time, byte[] body) {
         return OperationCodec.decode(body);
     }
 
-    /** Returns the CRC-32C of all three components. SQLite has no checksums of its own. */
+    /**
+     * Returns the CRC-32C of the sequence number, the time and the body. It is needed to detect corruption, because
+     * SQLite has no checksums of its own.
+     */
     public int checksum() {
         CRC32C crc = new CRC32C();
         crc.update(ByteBuffer.allocate(2 * Long.BYTES)

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.store.ArchiveName;
 
 /**
- * Reads the fields that {@link StoreEncoder} wrote. Malformed input causes an {@link IllegalArgumentException}, and no
- * length in it is trusted.
+ * Reads the fields that {@link StoreEncoder} wrote. Length fields in the input are not trusted, and malformed input
+ * causes an {@link IllegalArgumentException}.
  */
 public final class StoreDecoder {
     private final byte[] input;

@@ -114,8 +114,9 @@ final class ArchiveShipper {
      * already hold all of them.
      */
     boolean evict(PostgresSettings settings, long before, long through) {
-        // Read the eviction horizon before checking the settings. Configuring another database also rewrites the
-        // horizon's row, so the conditional commit below fails in that case.
+        // Read the eviction horizon (the replicated row that records how far records were evicted) before checking the
+        // settings. If an operator configures another database after the check, that also rewrites this row, so the
+        // conditional commit below fails and nothing is evicted.
         EvictionHorizon horizon = EvictionHorizon.of(tables);
         StoreOperation.Evict eviction = await(store.locally(
                         copy -> copy.completeEngine().nextEviction(before, through, RECORDS_PER_DELETION),
@@ -130,8 +131,9 @@ final class ArchiveShipper {
                         Math.max(horizon.sequence(), eviction.through()))
                 .build();
         if (await(tables.commit(raise)).applied()) {
-            // Evict only after every node has applied the new horizon. Otherwise, a node could forward a query to a
-            // node that has already evicted records, and take the partial answer as complete.
+            // Evict the records only after every node has applied the new eviction horizon, which tells it that old
+            // records may exist only in PostgreSQL. A node that has not applied it could forward a query to a node that
+            // has already evicted records, and mistake the partial answer for a complete one.
             await(tables.awaitAppliedEverywhere());
             await(store.write().add(eviction).commit());
         }

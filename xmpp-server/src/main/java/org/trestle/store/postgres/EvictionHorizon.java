@@ -6,13 +6,13 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.VersionedEncoding;
 
 /**
- * The upper bounds of the archive records that the nodes may have evicted, so that only PostgreSQL holds them. New
- * bounds are committed before each eviction, and evictions never lower them.
+ * Records how far eviction has progressed. Eviction removes old archive records from the nodes' disks, so that only
+ * PostgreSQL holds them. The horizon is committed before each eviction, and evictions never lower it.
  *
  * @param time the nodes still have all records from this time on; 0 if nothing was evicted
- * @param sequence the highest sequence number that may have been evicted; a database that has not reached it has lost
- *     records
- * @param version the version of the replicated row, or {@link Change#ABSENT}
+ * @param sequence the highest sequence number that may have been evicted. If PostgreSQL has not reached this number,
+ *     records have been lost
+ * @param version the version of the replicated row that stores the horizon, or {@link Change#ABSENT}
  */
 record EvictionHorizon(long time, long sequence, long version) {
     static final String KEY = "horizon";

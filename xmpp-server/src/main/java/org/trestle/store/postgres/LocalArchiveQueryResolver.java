@@ -48,8 +48,8 @@ final class LocalArchiveQueryResolver {
         if (query.start() >= from || from == 0 || !query.ids().isEmpty()) {
             return CompletableFuture.completedFuture(Optional.of(page));
         }
-        // The query's range reaches into evicted records. The nodes may still have the whole requested page, but they
-        // cannot count all matches.
+        // The query's time range includes records that were evicted to PostgreSQL. The nodes may still have all records
+        // of the requested page, but they cannot count the total number of matches.
         Optional<ArchivePage> uncounted = Optional.of(
                         new ArchivePage(page.records(), page.complete(), ArchivePage.NOT_COUNTED))
                 .filter(any -> !query.counted());

@@ -4,7 +4,10 @@ import java.time.Instant;
 import org.jspecify.annotations.Nullable;
 import org.trestle.cluster.api.Change;
 
-/** Connects a cluster to a database, disconnects it, and inspects it. Its methods block. Thread-safe. */
+/**
+ * Connects the cluster to a PostgreSQL database, disconnects it from the database, and inspects a database. The methods
+ * block. Thread-safe.
+ */
 public interface PostgresControl {
     /** An operation has failed and has changed nothing. The message is for the operator. */
     final class RefusedException extends Exception {
@@ -30,10 +33,11 @@ public interface PostgresControl {
     Instant evictedBefore();
 
     /**
-     * Creates or migrates the PostgreSQL tables, and returns the change that makes the cluster use them.
+     * Creates or migrates the PostgreSQL tables, and returns the change to the replicated state that makes the cluster
+     * use them.
      *
-     * @param force whether to accept a database that has lost records, or that belongs to the cluster from which this
-     *     one has split
+     * @param force whether to accept a database that would otherwise be refused: one that has lost records, or one that
+     *     belongs to the cluster that this node has left
      */
     Change prepare(PostgresSettings settings, boolean force) throws RefusedException;
 

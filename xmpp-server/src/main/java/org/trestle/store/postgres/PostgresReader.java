@@ -134,8 +134,8 @@ final class PostgresReader {
         }
         where.between(query.pageAfter(), query.pageBefore());
         String order = query.fromEnd() ? "ORDER BY time DESC, sequence DESC" : "ORDER BY time, sequence";
-        // Fetch one row more than requested, to learn whether the page is the last. Rows beyond the page's size limit
-        // are returned without their payloads.
+        // Fetch one row more than requested, to learn whether this page is the last. Once the page's size limit is
+        // exceeded, the SQL returns the remaining rows without their payloads.
         List<Optional<ArchiveRecord>> rows = sql.list(
                 "SELECT time, sequence, peer, imported_id, CASE WHEN sum(length(payload)) OVER (" + order
                         + ") - length(payload) <= " + ArchivePage.MAX_BYTES + " THEN payload END FROM (SELECT *"

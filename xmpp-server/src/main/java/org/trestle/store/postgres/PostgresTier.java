@@ -189,8 +189,8 @@ public final class PostgresTier implements ArchiveTier, AutoCloseable {
         Duration pause = TICK;
         try {
             if (cluster.serving() && work(settings, started)) {
-                // While more work is waiting, pause for half as long as this step took, which leaves a third of the
-                // time to clients.
+                // More work is waiting, so pause only for half as long as this step took. Background work then takes at
+                // most two thirds of the time, and leaves the rest for clients' requests.
                 pause = Duration.ofNanos((timers.nanos() - started) / 2);
             }
         } catch (StoreException incomplete) {
@@ -246,8 +246,8 @@ public final class PostgresTier implements ArchiveTier, AutoCloseable {
             settlingSinceNanos = now;
         }
         if (cleanupDue) {
-            // Enforce the quotas only when the database has caught up. Until then it may lack deletions, so its archive
-            // sizes may be too high.
+            // Enforce the archive quotas only when PostgreSQL has received all store operations. Until then, some
+            // deletions may not have reached it, so it may report archive sizes that are too high.
             boolean more = !behind && shipper.enforceLimits(database(), timers.now());
             more |= shipper.evict(
                     settings,

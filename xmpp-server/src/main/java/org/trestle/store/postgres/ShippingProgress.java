@@ -11,13 +11,13 @@ import org.trestle.store.codec.RecordPosition;
 
 /**
  * The row in PostgreSQL that records which cluster owns the database and which store operations it contains. It is
- * updated in the same transaction as the records. Each operation is therefore applied exactly once, even if nodes
- * compete or the database loses its latest commits.
+ * updated in the same transaction as the records. Each operation is therefore applied exactly once, even if several
+ * nodes copy concurrently or the database loses its latest commits.
  *
  * @param claimed false until a cluster has copied its first operation to the database
- * @param lineage a fingerprint of the key for record IDs; a cluster and the clusters that have split from it have the
- *     same one
- * @param history identifies the one cluster that may write
+ * @param lineage a fingerprint of the secret key from which record IDs are derived. A node that leaves a cluster with
+ *     its data keeps that key, and so has the same fingerprint
+ * @param history the ID of the owning cluster's sequence of operations; only that cluster may write
  * @param shipped the sequence number of the last operation in the database
  */
 record ShippingProgress(boolean claimed, long lineage, long history, long shipped) {

@@ -9,7 +9,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Runs statements in one transaction. */
+/** Runs SQL statements on one PostgreSQL connection, all within the same transaction. */
 record SqlSession(Connection connection) {
     /** Converts the current row. */
     interface RowReader<T> {

@@ -22,15 +22,25 @@ public interface ArchiveTier {
     CompletionStage<ArchivePage> query(ArchiveQuery query, Function<ArchiveQuery, CompletionStage<ArchivePage>> local);
 
     /**
-     * Returns whether the external database may not have received all deletions yet. The nodes must then keep their
-     * records of old deletions instead of purging them.
+     * Returns whether some deletions may not have been copied to the external database yet. While this is true, the
+     * nodes must not purge old entries from their list of past deletions.
      */
     boolean needsDeletions();
 
-    /** Lists the archives after the given one. The result is {@code local} unless records have been evicted. */
+    /**
+     * Lists up to {@code max} archives whose names sort after {@code after}.
+     *
+     * @param local the same list according to the nodes' own stores; it is returned as is if no records have been
+     *     evicted to the external database
+     */
     CompletionStage<List<ArchiveName>> archivesAfter(ArchiveName after, int max, List<ArchiveName> local);
 
-    /** Returns the amount of data of one owner, or of all for null. The result is {@code local} unless records have been evicted. */
+    /**
+     * Returns the amount of data of one owner, or of all owners if {@code owner} is null.
+     *
+     * @param local the totals according to the nodes' own stores; they are returned as is if no records have been
+     *     evicted to the external database
+     */
     CompletionStage<StoreTotals> totals(@Nullable String owner, StoreTotals local);
 
     /** The implementation for a cluster without an external database. All records stay on the nodes. */

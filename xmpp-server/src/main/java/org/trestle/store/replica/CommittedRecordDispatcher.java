@@ -27,8 +27,8 @@ import org.trestle.store.codec.RecordIds;
 import org.trestle.store.codec.RecordPosition;
 
 /**
- * Passes the records of the Raft log to the store's thread and to the listeners. It is created before the log is opened,
- * because opening replays the log, and is closed after the log.
+ * Passes the store operations in committed Raft log entries to the store's thread and to the {@link StoreListener}s. It
+ * must be created before the log is opened, because opening replays the log. It must be closed after the log is closed.
  */
 public final class CommittedRecordDispatcher implements CommittedRecordSink {
     private static final Logger LOG = LoggerFactory.getLogger(CommittedRecordDispatcher.class);
@@ -138,13 +138,13 @@ public final class CommittedRecordDispatcher implements CommittedRecordSink {
         files.noteFork(current, next);
     }
 
-    /** Completes when the store's thread has done everything that is queued now. */
+    /** Returns a future that completes when the store's thread has processed all operations that are queued now. */
     public CompletableFuture<?> drained() {
         StoreRecordSequenceHead head = worker.received();
         return head == null ? CompletableFuture.completedFuture(true) : worker.submit(head.history(), 0, copy -> true);
     }
 
-    /** Commits what has been received, and closes the file. */
+    /** Commits the operations received so far to SQLite, and closes the SQLite file. */
     public void close() throws InterruptedException {
         worker.close();
     }

@@ -6,9 +6,12 @@ import org.trestle.cluster.api.StoreRecordSequenceHead;
 import org.trestle.cluster.api.Tables;
 
 /**
- * The versions on which conditional writes to key-value records depend. Every write to an owner's records also rewrites
- * an empty row in the replicated tables, so the state machine can check that row's version without reading the disk.
- * Owners are hashed onto a fixed number of rows to bound the heap usage. A collision only causes an unnecessary retry.
+ * Provides the version numbers that conditional writes to key-value records are checked against. The records are on
+ * disk, which the Raft state machine does not read. Every write to an owner's records therefore also rewrites an empty
+ * row in the in-memory replicated tables, and the state machine checks the version of that row.
+ *
+ * <p>Owners are hashed onto a fixed number of rows to bound the heap usage. A collision only causes an unnecessary
+ * retry.
  */
 final class ConditionalWriteVersions {
     private static final int ROWS = 1_024;

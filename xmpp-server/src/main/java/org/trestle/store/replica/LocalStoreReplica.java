@@ -83,8 +83,8 @@ public final class LocalStoreReplica {
     }
 
     /**
-     * Records the latest position in the sequence of store operations, and opens the SQLite file for that sequence if
-     * it is not open. After a failure, opening is retried at most once a second.
+     * Records {@code received} as the latest store operation that this node has received from the Raft log, and opens
+     * the matching SQLite file if it is not open. After a failure, opening is retried at most once a second.
      */
     void follow(StoreRecordSequenceHead received) {
         if (head != null && head.history() != received.history()) {
@@ -96,7 +96,10 @@ public final class LocalStoreReplica {
         }
     }
 
-    /** Closes the SQLite file and resets this object, because the node has switched to another Raft log. */
+    /**
+     * Closes the SQLite file and discards all in-memory state. Called when the node switches to another Raft log, as it
+     * does when it joins another cluster.
+     */
     void release() {
         close();
         head = null;
@@ -141,8 +144,9 @@ public final class LocalStoreReplica {
     }
 
     /**
-     * Applies a Clear operation by replacing the SQLite file with an empty one. Any later operations that the old file
-     * had applied are marked as missed, so that they are fetched again.
+     * Applies a Clear operation, which deletes all data, by replacing the SQLite file with an empty one. The old file
+     * may already have contained operations that follow the Clear. These are marked as missed, so that they are fetched
+     * again from another node.
      */
     private void clear(SequencedOperation operation) throws IOException, SQLException {
         long reached = engine().head();
@@ -163,8 +167,8 @@ public final class LocalStoreReplica {
     void fill(long after, OperationBatch batch) {
         SqliteEngine open = engine();
         attempt(() -> {
-            // If the other node's store was cleared, its batch begins with that Clear operation, and this node's file
-            // must be replaced too.
+            // If the other node's store was emptied by a Clear operation, its batch begins with that operation. If this
+            // node has missed the Clear, it must now replace its own file with an empty one.
             SequencedOperation first =
                     batch.operations().isEmpty() ? null : batch.operations().get(0);
             if (first != null && OperationCodec.isClear(first.body()) && open.lacks(first.sequence())) {
@@ -177,8 +181,9 @@ public final class LocalStoreReplica {
     }
 
     /**
-     * Does the periodic work: marks operations that this node never received as missed, runs one step of background
-     * work, and commits if a commit is due.
+     * Does the periodic work in three steps. It marks any operations that this node should have received but has not,
+     * so that they are fetched from another node. It then runs one step of SQLite's background cleanup. Finally, it
+     * commits if a commit is due.
      */
     void maintain() {
         SqliteEngine open = engine;
@@ -200,12 +205,14 @@ public final class LocalStoreReplica {
         return engine != null && engine.hasBackgroundWork();
     }
 
-    /** Returns whether nothing needs to be committed or retried. */
+    /** Returns whether this replica has no uncommitted changes and no write failure to recover from. */
     boolean isIdle() {
         return failure == null && (engine == null || (!engine.hasUncommittedChanges() && uncommitted.isEmpty()));
     }
 
-    /** Makes everything durable. Throws {@link StoreException} if that fails. */
+    /**
+     * Commits all applied operations to the SQLite file. Throws {@link StoreException} if the file cannot be written.
+     */
     public void commit() {
         if (engine != null) {
             attempt(this::commitNow);
@@ -247,8 +254,8 @@ public final class LocalStoreReplica {
     }
 
     /**
-     * Gives up on missing and unreadable records, and marks this replica as complete. The readable records of a damaged
-     * file are salvaged first.
+     * Marks this replica as complete, and accepts that its missing and unreadable records are lost. If the file is
+     * damaged, its readable records are first copied into a new file.
      */
     void acceptLoss() {
         if (damage != null) {
@@ -274,8 +281,8 @@ public final class LocalStoreReplica {
     }
 
     /**
-     * Purges the records of deletions older than {@code deletionsBefore}, and deletes obsolete SQLite files. Does
-     * nothing while this replica is incomplete or damaged.
+     * Removes the entries older than {@code deletionsBefore} from the list of past deletions, which is kept for nodes
+     * that catch up. Also deletes obsolete SQLite files. Does nothing while this replica is incomplete or damaged.
      */
     void deleteObsolete(Instant now, Instant deletionsBefore) throws IOException {
         SqliteEngine open = engine;

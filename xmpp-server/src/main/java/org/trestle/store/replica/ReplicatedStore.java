@@ -26,8 +26,8 @@ import org.trestle.store.StoreWrite;
 import org.trestle.store.sqlite.StoreTotals;
 
 /**
- * The store of one node. It writes through the Raft log and reads from its own copy, or from another node's while its own
- * is incomplete or has failed. Thread-safe.
+ * The {@link Store} implementation of one node. Writes go through the Raft log. Reads use this node's replica, or are
+ * forwarded to another node while this replica is incomplete or has failed. Thread-safe.
  */
 public final class ReplicatedStore implements Store, AutoCloseable {
     private final CommittedRecordDispatcher feed;
@@ -60,7 +60,7 @@ public final class ReplicatedStore implements Store, AutoCloseable {
         limitChanges = cluster.tables().watch(StoreLimits.TABLE, (before, after) -> maintenance.limitsChanged());
     }
 
-    /** Starts catching up and the periodic work. */
+    /** Starts the periodic maintenance, and starts fetching any missed operations from other nodes. */
     public ReplicatedStore start() {
         worker.onHealthChanged(catchUp::start);
         catchUp.start();
@@ -129,8 +129,8 @@ public final class ReplicatedStore implements Store, AutoCloseable {
 
     @Override
     public CompletionStage<KeyedPage> read(KeyQuery query) {
-        // Read the owner's version first and the log position second, so that the records returned are at least as new
-        // as the version.
+        // Read the version of the owner's records before the position of the last applied operation. The read waits for
+        // that position, so the returned records are at least as new as the version that is returned with them.
         long version = ConditionalWriteVersions.current(cluster.tables(), query.owner());
         StoreRecordSequenceHead head = head();
         if (head == null) {
@@ -147,8 +147,9 @@ public final class ReplicatedStore implements Store, AutoCloseable {
             Function<StoreRecordSequenceHead, CompletionStage<T>> remote) {
         return meters.timeRead(
                 worker.submit(head.history(), head.sequence(), local).exceptionallyCompose(failure -> {
-                    // Forward the failed read to another node, except in two cases: the record does not exist, or this
-                    // node's replica is complete but overloaded, which must not spread to other nodes.
+                    // Forward the failed read to another node, except in two cases. If the record does not exist,
+                    // another node would give the same answer. If this node's replica is complete but overloaded,
+                    // forwarding would spread the overload.
                     if (StoreRpc.isNotFound(failure) || (worker.health().isComplete() && worker.isBusy())) {
                         return CompletableFuture.failedFuture(failure);
                     }
@@ -181,12 +182,14 @@ public final class ReplicatedStore implements Store, AutoCloseable {
         return worker.health();
     }
 
-    /** Asks a member for the condition of its copy. Fails if the member is unreachable or has no store. */
+    /** Asks a member for the health of its replica of the store. Fails if the member is unreachable or has no store. */
     public CompletionStage<StoreHealth> health(NodeId member) {
         return member.equals(cluster.self()) ? CompletableFuture.completedFuture(health()) : rpc.health(member, head());
     }
 
-    /** Returns whether this node's copy is incomplete or damaged, and no reachable node can supply what it lacks. */
+    /**
+     * Returns whether this node's replica is incomplete or damaged, and no reachable node can supply the missing data.
+     */
     public boolean isStalled() {
         return catchUp.isStalled();
     }
@@ -216,14 +219,16 @@ public final class ReplicatedStore implements Store, AutoCloseable {
         return head == null ? CompletableFuture.completedFuture(false) : catchUp.rebuild(head);
     }
 
-    /** Gives up on missing and unreadable records, and marks this node's replica of the store as complete. */
+    /**
+     * Marks this node's replica of the store as complete, and accepts that its missing and unreadable records are lost.
+     */
     public CompletionStage<Boolean> acceptLoss() {
         StoreTask<Boolean> accept = copy -> {
             copy.acceptLoss();
             return true;
         };
-        // Run the task twice. The first run salvages a damaged file. That can reveal gaps between the salvaged
-        // operations and the queued ones, which the second run gives up.
+        // Run the task twice. The first run recovers the readable records of a damaged file. Operations may then be
+        // missing between the recovered ones and those still queued; the second run accepts their loss too.
         return locally(accept, false).thenCompose(repaired -> locally(accept, false));
     }
 

@@ -75,8 +75,9 @@ final class ReplicatedStoreWrite implements StoreWrite {
         }
         for (KeyedPage page : pages) {
             grows |= checkQuota(page);
-            // If two pages have different versions of the same row, require the older one. The commit then fails, as it
-            // must, because that page is stale.
+            // Two pages may depend on the same version row but have been read at different versions. Make the write
+            // conditional on the older version. The commit then fails, which is correct because the older page is
+            // stale.
             versions.merge(
                     ConditionalWriteVersions.key(page.owner()),
                     page.version(),

@@ -15,8 +15,9 @@ import org.trestle.store.sqlite.OperationBatch;
 import org.trestle.store.sqlite.SequenceGap;
 
 /**
- * Copies missed operations from other nodes, one batch at a time, while this node serves. Progress is saved with the data,
- * so copying resumes after a restart. A damaged copy is replaced once another node has a complete one. Thread-safe.
+ * Brings this node's replica of the store up to date by fetching missed operations from other nodes, one batch at a
+ * time, while the node stays in service. Progress is saved with the data, so catch-up resumes after a restart. A
+ * damaged replica is rebuilt once another node has a complete one. Thread-safe.
  */
 final class StoreCatchUp {
     private static final Logger LOG = LoggerFactory.getLogger(StoreCatchUp.class);
@@ -47,7 +48,10 @@ final class StoreCatchUp {
         this.timers = timers;
     }
 
-    /** Returns whether the latest attempts found no node that could supply what this node lacks. */
+    /**
+     * Returns whether catch-up is stuck: this node's replica still needs data from other nodes, and several consecutive
+     * attempts to fetch it have failed.
+     */
     boolean isStalled() {
         return failures.get() >= STALLED_AFTER_FAILURES && isNeeded();
     }
@@ -57,7 +61,9 @@ final class StoreCatchUp {
         return state == StoreHealth.State.CATCHING_UP || state == StoreHealth.State.DAMAGED;
     }
 
-    /** Starts copying if that is needed and not in progress. */
+    /**
+     * Starts fetching missed operations from other nodes, if this replica needs any and no catch-up is already running.
+     */
     void start() {
         if (!closed && isNeeded() && active.compareAndSet(false, true)) {
             LOG.info("the store of this node is incomplete; other nodes answer its reads while it catches up");
@@ -110,8 +116,8 @@ final class StoreCatchUp {
 
     private static boolean store(LocalStoreReplica copy, SequenceGap gap, OperationBatch batch) {
         if (!gap.equals(copy.engine().firstGap())) {
-            // Discard the batch: the gap has changed since the request, because the file was replaced or the Raft log
-            // supplied the operations.
+            // Discard the fetched batch, because the range of missing operations has changed since it was requested.
+            // Either the SQLite file was replaced, or the Raft log has supplied those operations.
             return true;
         }
         if (batch.forgottenThrough() > gap.since()) {
@@ -123,7 +129,10 @@ final class StoreCatchUp {
         return true;
     }
 
-    /** Discards this node's copy if another node has a complete one, and fails otherwise. */
+    /**
+     * Discards this node's replica so that it is copied again from the other nodes. Fails, and discards nothing, if no
+     * other node has a complete replica.
+     */
     CompletionStage<Boolean> rebuild(StoreRecordSequenceHead head) {
         CompletionStage<Boolean> found = CompletableFuture.completedFuture(false);
         for (NodeId peer : rpc.peers()) {

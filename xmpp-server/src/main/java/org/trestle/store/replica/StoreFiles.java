@@ -18,9 +18,9 @@ import org.trestle.cluster.disk.DurableFiles;
 import org.trestle.store.sqlite.SqliteEngine;
 
 /**
- * The directory that holds the store's SQLite files. Each file is named after its {@linkplain StoreRecordSequenceHead#history
- * history}, the ID of one cluster's sequence of operations. A node that joins another cluster therefore starts a new
- * file, and finds its previous one again if the join is rolled back.
+ * The directory that holds the store's SQLite files. Each cluster has its own sequence of store operations, identified
+ * by a {@linkplain StoreRecordSequenceHead#history history ID}, and each file is named after that ID. A node that joins
+ * another cluster therefore starts a new file, and finds its previous file again if the join is rolled back.
  */
 final class StoreFiles {
     /** How long the SQLite file from a cluster to which this node no longer belongs is kept after its last change. */
@@ -71,8 +71,11 @@ final class StoreFiles {
     }
 
     /**
-     * Writes a marker file when this node leaves its cluster with its data. When the store is first opened for
-     * {@code next}, the marker causes the SQLite file of {@code current} to be renamed and reused.
+     * Writes a marker file that lets this node keep its stored data when it leaves its cluster. When the store is first
+     * opened after the departure, the marker causes the existing SQLite file to be renamed and reused.
+     *
+     * @param current the position in the old cluster's sequence of operations
+     * @param next the position in the new sequence that this node starts
      */
     void noteFork(StoreRecordSequenceHead current, StoreRecordSequenceHead next) throws IOException {
         if (directory != null) {

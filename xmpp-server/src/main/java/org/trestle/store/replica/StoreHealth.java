@@ -5,13 +5,13 @@ import org.trestle.store.codec.StoreDecoder;
 import org.trestle.store.codec.StoreEncoder;
 
 /**
- * The condition of one node's copy of the store.
+ * The health of one node's replica of the store.
  *
- * @param writable false if the copy cannot record operations, because it has failed or because of its damage
- * @param missing the number of operations that the copy has missed and must fetch from another node
- * @param usedBytes the size of the data in the file
- * @param freeBytes the free space of its file system
- * @param problem why the copy is {@link State#FAILED} or {@link State#DAMAGED}
+ * @param writable false if a failure or a damaged file prevents the replica from storing operations
+ * @param missing the number of operations that the replica has missed and must fetch from another node
+ * @param usedBytes the size of the data in the SQLite file
+ * @param freeBytes the free space of the file system that holds the file
+ * @param problem why the replica is {@link State#FAILED} or {@link State#DAMAGED}
  */
 public record StoreHealth(
         State state,
@@ -23,9 +23,12 @@ public record StoreHealth(
 
     /** The states of a replica. The constants' names are sent between nodes, so they must not change. */
     public enum State {
-        /** The copy reflects every operation that the node has applied. */
+        /** The replica contains every store operation that the node has applied from the Raft log. */
         COMPLETE,
-        /** The copy lacks operations. Other nodes answer this node's reads meanwhile. */
+        /**
+         * The replica has missed operations and is fetching them. Until it has them, this node forwards its reads to
+         * other nodes.
+         */
         CATCHING_UP,
         /** The file cannot be opened or written, for example because the disk is full. The node keeps retrying. */
         FAILED,

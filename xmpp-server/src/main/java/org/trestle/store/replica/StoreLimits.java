@@ -50,7 +50,10 @@ public record StoreLimits(int retentionDays, long archiveBytes, long keyedBytes,
         return tables.commit(Change.of().put(TABLE, KEY, value).build());
     }
 
-    /** Returns whether a node whose store has this size and free disk space may accept more data under these limits. */
+    /**
+     * Returns whether a node with the given store health may accept more data: its store is writable, its disk has the
+     * required free space, and the total size limit is not reached.
+     */
     public boolean hasRoom(StoreHealth health) {
         return health.writable()
                 && health.freeBytes() >= reserveBytes

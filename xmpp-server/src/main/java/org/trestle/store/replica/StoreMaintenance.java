@@ -85,7 +85,8 @@ final class StoreMaintenance {
         expiryDue = false;
         backlog = false;
         long started = timers.nanos();
-        // Submit an empty task first, because the store's thread refreshes the free disk space when it runs a task.
+        // Submit an empty task first, so that the free disk space is up to date when it is published to the cluster.
+        // The store's thread measures it whenever it runs a task.
         monitor.watch(worker.submit(head.history(), 0, copy -> true)
                         .thenCompose(measured -> admission.publish())
                         .thenCompose(published -> expire ? expire(head) : CompletableFuture.completedFuture(false)))

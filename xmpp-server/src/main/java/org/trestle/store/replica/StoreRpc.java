@@ -143,7 +143,10 @@ final class StoreRpc {
                 QueryCodec::readKeyedPage);
     }
 
-    /** Fetches the first batch of a range of missed operations from any node that has them. */
+    /**
+     * Fetches missed operations from any node that has them. The result is one batch, which starts at the beginning of
+     * {@code gap} and may not cover all of it.
+     */
     CompletionStage<OperationBatch> copy(long history, SequenceGap gap) {
         return askAny(
                 COPY,
@@ -163,7 +166,9 @@ final class StoreRpc {
                 .thenApply(reply -> StoreHealth.read(new StoreDecoder(reply)));
     }
 
-    /** Returns the other members that are up, beginning with a different one each time. */
+    /**
+     * Returns the other members that are up. The list is rotated on each call, to spread requests across the members.
+     */
     List<NodeId> peers() {
         ClusterStatus status = cluster.status();
         List<NodeId> peers = new ArrayList<>();

@@ -38,14 +38,15 @@ final class StoreWorker {
     private static final Logger LOG = LoggerFactory.getLogger(StoreWorker.class);
 
     /**
-     * The amount of queued operations that wakes the store's thread early. Smaller amounts are batched until a task
-     * arrives or {@link #POLL_MILLIS} has passed.
+     * The store's thread is woken as soon as the queued operations reach this size. Below it, they wait in the queue
+     * until a task arrives or {@link #POLL_MILLIS} has passed, so that they are written in batches.
      */
     private static final int WAKE_UP_BYTES = 128 << 10;
 
     /**
-     * An empty placeholder that is queued instead of each {@link StoreOperation.Notice}. Notices are not stored, but
-     * SQLite must still account for their sequence numbers.
+     * The placeholder that is queued instead of each {@link StoreOperation.Notice}, an operation that is delivered to
+     * listeners but never stored. The replica does not need its content, but must see its sequence number so that it
+     * does not count the operation as missed.
      */
     private static final byte[] EMPTY_NOTICE = OperationCodec.encode(new StoreOperation.Notice("", new byte[0]));
 
@@ -63,8 +64,10 @@ final class StoreWorker {
     private static final Duration STOP_TIMEOUT = Duration.ofSeconds(30);
 
     /**
-     * A queued task. It may run once this node has received all operations up to {@code sequence} from the cluster that
-     * {@code history} identifies.
+     * A task in the queue of the store's thread.
+     *
+     * @param history the ID of the cluster's sequence of store operations
+     * @param sequence the task may run once this node has received all operations up to this number
      */
     private record QueuedTask<T>(
             long history, long sequence, long deadline, StoreTask<T> task, CompletableFuture<T> result) {}
@@ -76,7 +79,7 @@ final class StoreWorker {
     private final Condition hasWork = lock.newCondition();
     private final Condition hasRoom = lock.newCondition();
 
-    // The lock guards these fields.
+    // The fields below are guarded by "lock".
     private final ArrayDeque<QueuedTask<?>> tasks = new ArrayDeque<>();
     private List<SequencedOperation> queue = new ArrayList<>();
     private @Nullable Thread thread;
@@ -115,7 +118,7 @@ final class StoreWorker {
         onHealthChanged = listener;
     }
 
-    /** Returns how many operations this process has received. */
+    /** Returns the number of store operations that this node has received since the process started. */
     long operations() {
         return operations.sum();
     }
@@ -131,8 +134,8 @@ final class StoreWorker {
     }
 
     /**
-     * Refreshes the free disk space in the health report if the store's thread, which normally does this, has not
-     * started. It costs one system call.
+     * Updates the free disk space in the health report, at the cost of one system call. Does nothing once the store's
+     * thread has started, because that thread then keeps the value up to date.
      */
     void checkDisk() {
         lock.lock();
@@ -163,17 +166,18 @@ final class StoreWorker {
     }
 
     /**
-     * Queues the operations of one Raft log entry; {@code head} is the position of the last one. Blocks while the queue
-     * is full. If the store has failed, blocking would stall the whole node, so the operations are dropped instead and
-     * fetched from another node later.
+     * Queues the store operations of one Raft log entry; {@code head} is the position of the last one. If the queue is
+     * full, the call normally blocks. If the queue is full and the store has failed, it drops the operations instead,
+     * because blocking would stall the whole node. Dropped operations are later fetched from another node.
      */
     void receive(@Nullable StoreRecordSequenceHead head, List<byte[]> records) {
         lock.lock();
         try {
             StoreRecordSequenceHead before = received;
             if (head == null || before == null || before.history() != head.history()) {
-                // The node has switched to another Raft log, so discard the queued operations. If it switches back, the
-                // old log is replayed and delivers them again.
+                // The node has switched to another Raft log, for example by joining another cluster, so discard the
+                // operations queued from the old log. If the node switches back, the old log is replayed and delivers
+                // them again.
                 queue.clear();
                 queuedBytes = 0;
                 dropped = false;
@@ -254,7 +258,10 @@ final class StoreWorker {
         }
     }
 
-    /** Waits for work and does it. Returns false when the worker is closed. */
+    /**
+     * Runs one iteration of the store's thread: waits for work, applies the queued operations, and runs the tasks that
+     * are ready. Returns false when the worker is closed.
+     */
     private boolean round() throws InterruptedException {
         List<SequencedOperation> batch = List.of();
         List<QueuedTask<?>> ready = new ArrayList<>();
@@ -370,9 +377,9 @@ final class StoreWorker {
         if (failed != copy.hasFailed() || dropped) {
             lock.lock();
             try {
-                // Clear "dropped" only when the store has recovered, drained its queue and is complete. Right after a
-                // recovery the store can still look complete, because the dropped operations are marked as missing only
-                // in the next round.
+                // Keep the "dropped" flag set until the store has recovered from its failure, has emptied its queue and
+                // is complete. Completeness alone is not enough: right after a recovery, the dropped operations have
+                // not yet been marked as missing, so the store wrongly appears complete.
                 dropped &= failed || !queue.isEmpty() || !health.isComplete();
                 failed = copy.hasFailed();
                 hasRoom.signalAll();
@@ -414,7 +421,7 @@ final class StoreWorker {
         copy.close();
     }
 
-    /** Applies and commits what is queued, and waits for the thread to end. */
+    /** Makes the store's thread apply and commit the queued operations, and waits for it to end. */
     void close() throws InterruptedException {
         Thread running;
         lock.lock();

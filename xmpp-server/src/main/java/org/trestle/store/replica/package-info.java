@@ -1,4 +1,7 @@
-/** Feeds a node's SQLite file from the Raft log, keeps it complete with the help of the other nodes, and serves reads from it. */
+/**
+ * Maintains one node's replica of the store. It applies the operations from the Raft log to an SQLite file, fetches
+ * missed operations from other nodes, and serves reads from the file.
+ */
 @NullMarked
 package org.trestle.store.replica;
 

@@ -14,7 +14,7 @@ final class ArchiveCatalog {
     private static final int MAX_CACHED_ARCHIVES = 8_192;
     private static final String SELECT = "SELECT id, owner, name, records, bytes, last_sequence FROM archives ";
 
-    /** The row of one archive. */
+    /** One archive's row in the table of archives: its name, its number of records and its size. */
     static final class Counters {
         final long id;
         final ArchiveName name;

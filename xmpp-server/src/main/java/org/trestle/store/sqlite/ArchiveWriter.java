@@ -159,8 +159,8 @@ final class ArchiveWriter {
                 return;
             }
             for (RecordPosition position : positions) {
-                // Remove the record from each live archive that lists it. Entries in deleted archives are left to the
-                // background purge.
+                // Remove the record from each archive that contains it. Archives that are marked as deleted are
+                // skipped, because the background purge removes their entries.
                 for (ArchiveEntry entry : entries(load(position))) {
                     Counters archive = listing(entry.archive(), position);
                     if (archive != null) {
@@ -177,13 +177,15 @@ final class ArchiveWriter {
         return hasDetached;
     }
 
-    /** Removes a few records of a deleted archive, and returns whether there was such an archive. */
+    /**
+     * Removes a few records of an archive that is marked as deleted. Returns false if no archive is marked as deleted.
+     */
     boolean purgeDetached() throws SQLException {
         Counters archive = catalog.anyDetached();
         hasDetached = archive != null;
         if (archive != null) {
-            // A deleted archive's record count is not maintained. Set it to the maximum so that it cannot reach zero
-            // early.
+            // The stored record count of a deleted archive is not kept up to date. Set it to the maximum, so that it
+            // does not drop to zero while records remain.
             archive.records = Long.MAX_VALUE;
             if (removeOldest(archive, new RecordPosition(Long.MAX_VALUE, 0), Long.MAX_VALUE) < BATCH_RECORDS) {
                 catalog.delete(archive);
@@ -214,7 +216,7 @@ final class ArchiveWriter {
         return last;
     }
 
-    /** Returns the archive with this name if it has an entry at the position. */
+    /** Returns the archive with this name if it contains the record at {@code position}, and otherwise null. */
     private @Nullable Counters listing(ArchiveName name, RecordPosition position) throws SQLException {
         Counters archive = catalog.find(name);
         return archive != null

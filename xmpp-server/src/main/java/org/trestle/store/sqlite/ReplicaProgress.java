@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Tracks which operations this copy of the store reflects. It is saved in the same transaction as their effects. */
+/**
+ * Tracks which store operations this replica has applied and which it has missed. The progress is saved in the same
+ * SQLite transaction as the data that those operations wrote.
+ */
 final class ReplicaProgress {
     static final long NO_REDO = -1;
 
@@ -15,21 +18,22 @@ final class ReplicaProgress {
     long head;
 
     /**
-     * Deletions with a sequence number above this one must be repeated, because missed older records were copied in
-     * after those deletions ran. {@link #NO_REDO} if there are none.
+     * The sequence number after which all deletions must be applied again, or {@link #NO_REDO} if none must. It is set
+     * when missed records are fetched from another node, because deletions that ran before those records arrived could
+     * not delete them.
      */
     long redoAfter = NO_REDO;
 
     /**
-     * The highest sequence number reached by any node from which missed records were copied. That node did not send
-     * records that its later operations had overwritten or deleted, so this replica is incomplete until it has reached
-     * this number too.
+     * The highest sequence number that any other node had reached when this replica fetched missed records from it.
+     * This replica is incomplete until it has reached that number too. The reason is that the other node omitted
+     * records that its later operations had overwritten or deleted.
      */
     long sourceHead;
 
     /**
-     * The sequence number up to which this replica has purged its list of deletions. It cannot pass those deletions on
-     * to a node that missed them.
+     * The sequence number up to which this replica has purged its list of past deletions. It can no longer send those
+     * deletions to a node that has missed them.
      */
     long forgottenThrough;
 
@@ -61,7 +65,10 @@ final class ReplicaProgress {
         return gaps.isEmpty() ? null : gaps.get(0);
     }
 
-    /** Returns the highest sequence number N such that this replica has every operation after {@code after} up to N. */
+    /**
+     * Returns the last sequence number of the unbroken run of operations that this replica has, starting right after
+     * {@code after}. Returns {@code after} if the next operation is missing.
+     */
     long availableThrough(long after) {
         for (SequenceGap gap : gaps) {
             if (gap.through() > after) {
@@ -75,19 +82,21 @@ final class ReplicaProgress {
         return gaps.stream().mapToLong(gap -> gap.through() - gap.after()).sum();
     }
 
-    /** Marks all operations after the last known one ({@code head}), up to {@code sequence}, as missed. */
+    /** Advances {@link #head} to {@code sequence}, and marks the operations that are skipped as missed. */
     void skipTo(long sequence) {
         if (sequence > head) {
-            // The third argument says from which operation on the deletions are needed. An empty replica needs none
-            // from the gap, because it has no records to delete.
+            // The third argument is the sequence number after which this replica needs all deletions from the node that
+            // fills the gap. An empty replica (head == 0) needs none of the gap's deletions, because it has no records
+            // to delete.
             gaps.add(new SequenceGap(head, sequence, head == 0 ? sequence : head));
             head = sequence;
         }
     }
 
     /**
-     * Marks the missed operations after {@code after} and up to {@code through} as received. Returns false, and changes
-     * nothing, unless a gap starts right after {@code after}.
+     * Marks the start of a gap (a range of missed operations) as received, up to and including {@code through}. The gap
+     * is the one that begins right after the sequence number {@code after}. If there is no such gap, returns false and
+     * changes nothing.
      */
     boolean fill(long after, long through) {
         for (int i = 0; i < gaps.size(); i++) {

@@ -116,7 +116,10 @@ final class SqliteDatabase implements AutoCloseable {
         return value == null ? 0 : value;
     }
 
-    /** Drops a statement that has failed, because the driver may have finalized it, and returns the failure. */
+    /**
+     * Removes a failed prepared statement from the cache and closes it, because the driver may have made it unusable.
+     * Returns {@code failure} for the caller to throw.
+     */
     private SQLException discard(String sql, SQLException failure) {
         PreparedStatement statement = statements.remove(sql);
         try {
@@ -146,7 +149,10 @@ final class SqliteDatabase implements AutoCloseable {
         connection.commit();
     }
 
-    /** Commits, and empties the write-ahead log, which still contains the previous content of deleted records. */
+    /**
+     * Commits the transaction and empties SQLite's write-ahead log, so that the content of deleted records does not
+     * remain in that log.
+     */
     void commitAndTruncateLog() throws SQLException {
         connection.setAutoCommit(true);
         execute("PRAGMA wal_checkpoint(TRUNCATE)");

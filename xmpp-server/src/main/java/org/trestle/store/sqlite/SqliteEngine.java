@@ -18,8 +18,8 @@ import org.trestle.store.codec.RecordPosition;
 import org.trestle.store.codec.SequencedOperation;
 
 /**
- * One node's replica of the store, in SQLite. Operations may arrive out of order with the same result: after missed
- * operations are filled in, all later deletions are repeated.
+ * One node's replica of the store, in SQLite. Missed operations may be applied late, out of order. The result is the
+ * same as in order, because all deletions that follow them in the sequence are then applied again.
  *
  * <p>If a method that writes throws {@link SQLException}, the caller must close the engine, which discards everything
  * since the last commit.
@@ -69,7 +69,10 @@ public final class SqliteEngine implements AutoCloseable {
         }
     }
 
-    /** Returns whether this copy reflects all operations up to its {@link #head}. Only then are reads correct. */
+    /**
+     * Returns whether this replica has applied all operations up to its {@link #head}, without gaps. Reads are correct
+     * only then.
+     */
     public boolean isComplete() {
         return progress.isComplete();
     }
@@ -82,7 +85,7 @@ public final class SqliteEngine implements AutoCloseable {
         return progress.firstGap();
     }
 
-    /** Returns whether this copy has not applied the operation with this number. */
+    /** Returns whether this replica has yet to apply the operation with this sequence number. */
     public boolean lacks(long sequence) {
         return progress.availableThrough(sequence - 1) < sequence;
     }
@@ -123,8 +126,9 @@ public final class SqliteEngine implements AutoCloseable {
     }
 
     /**
-     * Advances to {@code sequence} without marking the skipped operations as missed. Use it when the skipped numbers
-     * were never assigned, or when their operations no longer matter.
+     * Advances this replica's position to {@code sequence}. Unlike {@link #skipTo}, it does not mark the skipped
+     * operations as missed. Use it when the skipped sequence numbers were never assigned, or when their operations no
+     * longer matter.
      */
     public void startAfter(long sequence) {
         changed |= sequence > progress.head;
@@ -146,7 +150,10 @@ public final class SqliteEngine implements AutoCloseable {
         }
     }
 
-    /** Declares the missed operations lost, so that this copy counts as complete without them. */
+    /**
+     * Stops waiting for the operations that this replica has missed. They are lost, and the replica counts as complete
+     * without them.
+     */
     public void abandonGaps() {
         for (SequenceGap gap = firstGap(); gap != null; gap = firstGap()) {
             progress.fill(gap.after(), gap.through());
@@ -165,8 +172,8 @@ public final class SqliteEngine implements AutoCloseable {
             store(operation);
         });
         progress.redoAfter = 0;
-        // Some deletions may have been lost with the damaged rows, so mark all of them as purged. Other nodes then do
-        // not rely on this replica for deletions that they missed.
+        // The damaged rows may have included entries in the list of past deletions, so declare that whole list as
+        // purged. A node that catches up from this replica then knows that it cannot get the deletions that it missed.
         progress.forgottenThrough = progress.head;
     }
 
@@ -210,7 +217,8 @@ public final class SqliteEngine implements AutoCloseable {
                 writer.trim(archive, new RecordPosition(Long.MAX_VALUE, 0), by);
             }
         }
-        // A Clear needs no work here, because the caller replaces the whole file before it applies one.
+        // A Clear operation (delete everything) needs no work here, because the caller has already replaced the SQLite
+        // file with an empty one.
     }
 
     /**
@@ -279,7 +287,10 @@ public final class SqliteEngine implements AutoCloseable {
         return totals == null ? StoreTotals.NONE : totals;
     }
 
-    /** Returns whether any record is older than {@code before} or in an archive above {@code maxArchiveBytes}. */
+    /**
+     * Returns whether the limits require a deletion: some record is older than {@code before}, or some archive is
+     * larger than {@code maxArchiveBytes}.
+     */
     public boolean hasOverdueRecords(long before, long maxArchiveBytes) throws SQLException {
         return hasRecordsBefore(before)
                 || !catalog.largerThan(maxArchiveBytes, 1).isEmpty();
@@ -302,8 +313,8 @@ public final class SqliteEngine implements AutoCloseable {
                     row -> row.getLong(1),
                     before,
                     maxRecords);
-            // Expire nothing while deleted archives await the background purge. Their records would survive the Expire
-            // operation and be selected again on every run.
+            // Postpone expiry while the records of deleted archives still await the background purge. An Expire
+            // operation does not remove those records, so the same operation would be generated again on every run.
             return writer.hasDetached()
                     ? List.of()
                     : List.of(new StoreOperation.Expire(last == null ? before : last + 1));
@@ -321,9 +332,9 @@ public final class SqliteEngine implements AutoCloseable {
     }
 
     /**
-     * Returns an operation that evicts the oldest records, about {@code maxRecords} of them, among those older than
-     * {@code before} with sequence numbers up to {@code through}. The operation's bounds are narrowed to just those
-     * records. The result is empty if there is nothing to evict now.
+     * Returns an operation that evicts the next batch of old records from the nodes' disks, or an empty result if there
+     * is nothing to evict now. A record is eligible if it is older than {@code before} and its sequence number is at
+     * most {@code through}. The operation covers about {@code maxRecords} of the oldest eligible records.
      */
     public Optional<StoreOperation.Evict> nextEviction(long before, long through, int maxRecords) throws SQLException {
         String candidates = " FROM records INDEXED BY records_by_time WHERE time < ? AND sequence <= ?";
@@ -332,8 +343,8 @@ public final class SqliteEngine implements AutoCloseable {
                 before,
                 through,
                 maxRecords);
-        // Evict nothing while deleted archives await the background purge. Their records would survive the Evict
-        // operation and be selected again on every run.
+        // Postpone eviction while the records of deleted archives still await the background purge. An Evict operation
+        // does not remove those records, so the same operation would be generated again on every run.
         return end == 0 || writer.hasDetached()
                 ? Optional.empty()
                 : Optional.of(new StoreOperation.Evict(
@@ -369,8 +380,9 @@ public final class SqliteEngine implements AutoCloseable {
     }
 
     /**
-     * Does a few milliseconds of background work: reapplies deletions to records that were copied in late, purges
-     * deleted archives, or shrinks the file.
+     * Does a few milliseconds of one background task. In order of priority, the tasks are: applying deletions again
+     * after missed records were fetched from another node, removing the records of deleted archives, and shrinking the
+     * file.
      */
     public void backgroundStep() throws SQLException {
         if (needsRedo()) {

@@ -17,7 +17,7 @@ final class StoreSalvage {
 
     private static final int SINGLE_STEPS = 1_000;
 
-    /** Receives the operations, table by table. */
+    /** Receives each intact operation that is recovered from the damaged file, one table after another. */
     interface Receiver {
         void accept(SequencedOperation operation) throws SQLException;
     }

@@ -7,9 +7,10 @@ import org.trestle.cluster.api.Row;
 import org.trestle.xmpp.jid.Jid;
 
 /**
- * The replicated table that prevents duplicates in archives. It holds the sequence number of each sender session's last
- * archived message, and the state machine rejects a change unless its number is later. A message that a client resends
- * after a failover is therefore archived only once, even if the session's previous node commits it concurrently.
+ * The replicated table that prevents duplicates in archives. For each sending session, it holds the sequence number of
+ * the last archived message. The state machine archives a message only if its sequence number is later than the stored
+ * one. A message that a client resends after a failover is therefore archived only once, even if the session's previous
+ * node commits it concurrently.
  *
  * <p>A client's row is keyed by account, channel ({@link #ACCOUNTS} or {@link #ROOMS}) and session ID. The row for a
  * stream from another server is keyed by the stream alone.
@@ -17,8 +18,8 @@ import org.trestle.xmpp.jid.Jid;
 public final class ArchiveDeduplicationTable {
     public static final String TABLE = "archive-senders";
 
-    // The two channels: messages to accounts and messages to rooms. Each has its own row, because a session's messages
-    // are committed in order only within one channel.
+    // A session has two rows in this table, called channels: one for its messages to accounts, and one for its messages
+    // to rooms. One row would not suffice, because messages are committed in order only within each of the two kinds.
     public static final char ACCOUNTS = 'a';
     public static final char ROOMS = 'r';
 
@@ -27,8 +28,9 @@ public final class ArchiveDeduplicationTable {
     private ArchiveDeduplicationTable() {}
 
     /**
-     * Adds a condition to {@code change}: it is applied only if {@code number} is later than that of the session's last
-     * archived message. The number 0 adds no condition; it is used for senders that cannot fail over and resend.
+     * Makes {@code change} conditional, so that a resent message is not archived twice. The change is applied only if
+     * the message's sequence number, {@code number}, is later than that of the session's last archived message. Senders
+     * that cannot fail over and resend pass 0, which adds no condition.
      */
     public static void requireNew(Change.Builder change, Jid sender, String session, char channel, int number) {
         requireNew(change, sender.bare() + "/" + channel + session, number);

@@ -50,7 +50,7 @@ public record ArchiveRequest(ArchiveQuery query, @Nullable String queryId, boole
      */
     private static final int MAX_INDEX = 10_000;
 
-    /** The query ID is limited because every result repeats it. */
+    /** The maximum length of a client's {@code queryid}. It is limited because every result message repeats it. */
     private static final int MAX_QUERY_ID_CHARS = 1024;
 
     private static final String VALIDATE = "http://jabber.org/protocol/xdata-validate";

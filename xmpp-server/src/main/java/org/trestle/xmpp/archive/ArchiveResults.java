@@ -37,7 +37,8 @@ public final class ArchiveResults {
     private ArchiveResults() {}
 
     /**
-     * Returns one message for each record of a page, followed by the result of the query.
+     * Builds the response to an archive query: one message stanza for each record of the page, followed by the IQ
+     * result.
      *
      * @param decoder returns the message of a record, or null to leave the record out
      */
@@ -57,7 +58,10 @@ public final class ArchiveResults {
         return stanzas;
     }
 
-    /** Wraps the unchanged bytes of a message in a forwarded result (XEP-0297). */
+    /**
+     * Builds the result message for one archived message. The archived message is embedded unchanged in a
+     * {@code forwarded} element (XEP-0297).
+     */
     public static Message result(
             @Nullable Jid archive, @Nullable Jid to, @Nullable String queryId, String id, long time, Message message) {
         ByteBuf out = Unpooled.buffer(message.payload().length + WRAPPER_ESTIMATE_BYTES);

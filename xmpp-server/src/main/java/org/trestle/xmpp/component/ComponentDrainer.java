@@ -92,9 +92,9 @@ public final class ComponentDrainer {
     }
 
     /**
-     * Returns the next connection to redirect, or null. It is the oldest connection of the first component in
-     * alphabetical order, so that the component's newest connection keeps receiving stanzas. A component that was
-     * already redirected is skipped until it has connected to another node.
+     * Returns the next connection to redirect, or null. Components are taken in alphabetical order. A component's
+     * oldest connection is redirected first, so that its newest one, which receives its stanzas, stays open longest. A
+     * component that was already redirected is skipped until it has connected to another node.
      */
     private @Nullable ComponentConnection next() {
         TreeMap<String, ComponentConnection> oldest = new TreeMap<>();

@@ -81,9 +81,9 @@ final class ComponentStanzaSequence {
             return;
         }
         requests++;
-        // Answer only after two rounds of acknowledgements from the other nodes. After the first, the component's
-        // stanzas have reached their recipients' event loops. After the second, the session state that those loops
-        // changed for the stanzas has been replicated too.
+        // Answer only after the other nodes have acknowledged this node's traffic twice in succession. The first
+        // acknowledgement shows that the component's stanzas have reached their recipients' event loops. Delivering
+        // them changes the recipients' sessions, and the second shows that these changes have been replicated.
         pendingCommits.whenSettled(() ->
                 replication.whenSafe(connection, () -> replication.whenSafe(connection, () -> answer(request))));
     }

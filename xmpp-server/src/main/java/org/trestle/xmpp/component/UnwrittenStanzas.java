@@ -10,7 +10,7 @@ import org.trestle.xmpp.stanza.Stanza;
 
 /**
  * The stanzas that were passed to a component's stream but not yet written to its socket, oldest first. If the
- * connection is lost, they are rerouted to the next one. Confined to the stream's event loop.
+ * connection is lost, they are rerouted to another connection of the component. Confined to the stream's event loop.
  */
 final class UnwrittenStanzas {
 
@@ -42,8 +42,9 @@ final class UnwrittenStanzas {
     }
 
     /**
-     * Records that a stanza was deliberately dropped. Its source is told that it was written, but only after all
-     * earlier stanzas have been written, so that sources are notified in order.
+     * Records that a stanza was deliberately dropped. Its source is notified as for a written stanza, so that it does
+     * not resend it. The notification waits until all earlier stanzas have been written, to keep the notifications in
+     * order.
      */
     void skip(StanzaSource source) {
         if (entries.isEmpty()) {

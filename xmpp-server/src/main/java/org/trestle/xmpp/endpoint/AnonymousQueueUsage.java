@@ -13,8 +13,10 @@ import org.trestle.xmpp.jid.Jid;
  */
 final class AnonymousQueueUsage {
     /**
-     * One queued stanza of an anonymous sender. The stanza has left the queue once {@link EndpointMemory#releasedTotal}
-     * reaches {@code position}.
+     * One stanza from an anonymous sender in the endpoint's outbound queue.
+     *
+     * @param position the value that {@link EndpointMemory#releasedTotal}, the running total of dequeued bytes, will
+     *     have when this stanza has left the queue
      */
     private record Entry(Jid sender, long cost, long position) {}
 
@@ -28,7 +30,9 @@ final class AnonymousQueueUsage {
         total += cost;
     }
 
-    /** Forgets the stanzas that have left the queue. */
+    /**
+     * Stops counting the stanzas that have left the queue, which are those whose position is at most {@code position}.
+     */
     void expire(long position) {
         while (!entries.isEmpty() && entries.element().position() <= position) {
             Entry oldest = entries.remove();

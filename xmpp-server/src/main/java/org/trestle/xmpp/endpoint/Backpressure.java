@@ -16,7 +16,10 @@ import org.trestle.xmpp.policy.SessionLimits;
  * Confined to the event loop of the sender's endpoint.
  */
 final class Backpressure {
-    /** The time for which a sender may be paused refills this many times more slowly than it is spent. */
+    /**
+     * Each sender has an allowance of time for which it may be paused. Regaining one second of that allowance takes
+     * this many seconds.
+     */
     private static final int REPLENISH_DIVISOR = 10;
 
     private final Endpoint endpoint;

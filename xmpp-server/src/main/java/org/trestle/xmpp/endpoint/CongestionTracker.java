@@ -20,7 +20,10 @@ public final class CongestionTracker {
     /** The limit of bytes in flight to the event loop. Stanzas beyond it are bounced. */
     private static final long MAX_IN_FLIGHT_BYTES = 8 * 1024 * 1024;
 
-    /** Senders are paused above this many bytes in flight, and resumed below half of it. */
+    /**
+     * Senders are paused when the stanzas queued for the recipient's event loop exceed this many bytes. They are
+     * resumed when the queued bytes fall below half of this value.
+     */
     private static final long PAUSE_THRESHOLD_BYTES = MAX_IN_FLIGHT_BYTES / 4;
 
     private final Endpoint endpoint;
@@ -38,8 +41,8 @@ public final class CongestionTracker {
     }
 
     /**
-     * Reserves room for a stanza that is about to be queued on the endpoint's event loop, and returns false if there is
-     * none. {@link #unreserve} releases the reservation. Thread-safe.
+     * Reserves memory for a stanza that is about to be queued on the endpoint's event loop. Returns false if the stanza
+     * does not fit. {@link #unreserve} releases the reservation. Thread-safe.
      */
     public boolean reserve(Stanza stanza, Priority sender) {
         int size = stanza.footprint();
@@ -60,7 +63,10 @@ public final class CongestionTracker {
                 && !context.memory().routing().admits(0, Priority.UNAUTHENTICATED);
     }
 
-    /** Returns the bytes of the stanzas that were offered to this endpoint since its peer became slow. */
+    /**
+     * Returns the total size, in bytes, of the stanzas that have arrived for this endpoint since its peer stopped
+     * keeping up with its output.
+     */
     long excess() {
         return excess;
     }
@@ -100,7 +106,10 @@ public final class CongestionTracker {
         return fits;
     }
 
-    /** Called after each write. If the endpoint is congested, the source of the stanza is paused, at most once. */
+    /**
+     * Checks for congestion after each write. If the endpoint is congested, pauses the sender of the stanza, unless
+     * this endpoint has already paused that sender.
+     */
     void afterWrite(@Nullable StanzaSource source) {
         if (!slow && !endpoint.isKeepingUp()) {
             slow = true;

@@ -158,7 +158,10 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
 
     // The methods below send stanzas to the peer.
 
-    /** Returns the tracker through which other event loops reserve room for their stanzas. */
+    /**
+     * Returns this endpoint's congestion tracker. Other event loops use it to reserve memory before they queue a stanza
+     * for this endpoint.
+     */
     public final CongestionTracker congestion() {
         return congestion;
     }
@@ -172,10 +175,11 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
     }
 
     /**
-     * Like {@link #deliver(Stanza, StanzaSource)}, with the details that the router knows.
+     * Like {@link #deliver(Stanza, StanzaSource)}, with additional parameters that the router supplies.
      *
      * @param copy whether other recipients also get this stanza
      * @param sender the sender's priority, or null for the server's own stanzas
+     * @param origin identifies the stanza for duplicate detection after a failover
      */
     public final Delivery deliver(
             Stanza stanza,
@@ -187,9 +191,9 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
     }
 
     /**
-     * Delivers a room stanza, which each node builds from the Raft log for its own occupants. To keep anonymous users
-     * from filling an account's outbound queue, a stanza from an anonymous occupant is dropped when the queue has no
-     * room for that sender.
+     * Delivers a stanza from a chat room. Each node builds these stanzas from the Raft log for its own occupants. A
+     * stanza caused by an anonymous occupant is dropped if anonymous senders may not use more of this endpoint's
+     * outbound queue. This keeps anonymous users from filling the queue.
      *
      * @param author the real JID of the occupant who caused the stanza, or null if the stanza must not be dropped
      */
@@ -222,8 +226,8 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
     }
 
     /**
-     * Records that the stanza from this source is not delivered and must not be resent. Runs on the endpoint's event
-     * loop.
+     * Records that a stanza from {@code source} was deliberately not delivered, so that the sender's node does not
+     * resend it. Runs on the endpoint's event loop.
      */
     public void recordSkipped(StanzaSource source) {}
 
@@ -408,7 +412,10 @@ public abstract class Endpoint implements StanzaSource, StreamListener, Resumpti
         end(error);
     }
 
-    /** Clears the backpressure in both directions when the stream has closed but the endpoint remains. */
+    /**
+     * Called when the stream has closed but the endpoint stays alive, as a resumable session does. Resumes the senders
+     * that this endpoint has paused, and discards other recipients' requests to pause this endpoint.
+     */
     public final void onDisconnected() {
         congestion.clear();
         backpressure.clear();

@@ -31,15 +31,15 @@ public final class EndpointMemory {
     private final SessionMemory nodeMemory;
     private StreamBufferAccounting buffers;
 
-    // The total memory size of all stanzas ever retained, and of all stanzas ever released. The difference between the
-    // two totals is the current backlog.
+    // Running totals of the memory size of all stanzas that were ever added to the endpoint's outbound queue (retained)
+    // and removed from it (released). The difference between the two is the current backlog.
     private long retainedTotal;
     private long releasedTotal;
     private int retainedStanzas;
 
     /**
-     * The bytes of the retained stanzas, excluding large payloads, which may be shared with other recipients and are
-     * charged separately.
+     * The size of the stanzas in the endpoint's outbound queue, without their large payloads. A large payload may be
+     * shared with other recipients, so it is accounted for separately.
      */
     private long exclusiveBytes;
 
@@ -115,7 +115,7 @@ public final class EndpointMemory {
         }
     }
 
-    /** Sets whether the standby holds a replica of the endpoint. */
+    /** Records whether the standby node holds a replica of this endpoint's session. */
     public void replicated(boolean now) {
         if (now != replicated) {
             replicated = now;
@@ -174,8 +174,8 @@ public final class EndpointMemory {
     }
 
     /**
-     * Returns the bytes that the peer has yet to receive. This is the larger of the retained stanzas and the stream's
-     * buffers, not their sum, because both usually hold the same stanzas.
+     * Returns the number of bytes that the peer has yet to receive. This is the size of the queued stanzas or of the
+     * stream's buffers, whichever is larger. The two are not added, because they usually hold the same stanzas.
      */
     long behindBytes() {
         return Math.max(backlogBytes(), buffers.heapBytes() + buffers.directBytes());
@@ -198,8 +198,8 @@ public final class EndpointMemory {
                 || endpoint.priority() == Priority.RESERVED) {
             return false;
         }
-        // The session state is replicated in full whenever any part of it changes, so a large state multiplies the
-        // replication traffic.
+        // Do not replicate an anonymous session with a large state. The state is replicated in full whenever any part
+        // of it changes, so it would multiply the replication traffic.
         return (endpoint.priority() == Priority.ANONYMOUS && stateBytes > MemoryLimits.SMALL_BACKLOG_BYTES)
                 || !nodeMemory.replicationAdmits(replicated ? 0 : backlogBytes() + stateBytes, endpoint.priority());
     }

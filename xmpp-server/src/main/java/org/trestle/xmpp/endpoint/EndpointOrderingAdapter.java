@@ -9,9 +9,12 @@ import org.trestle.xmpp.stanza.Message;
 import org.trestle.xmpp.stanza.Stanza;
 
 /**
- * Adapts an endpoint to {@link SenderStanzaSequencer}, which delays received stanzas where necessary to keep them in order.
- * {@link SenderStanzaSequencer#current} returns a delayed stanza while it is being handled. During that time, the endpoint must
- * report that stanza's sequence number, and must forward calls of {@link Endpoint#deferAckUntil} to that stanza.
+ * Adapts an endpoint to {@link SenderStanzaSequencer}, which delays received stanzas where necessary to keep them in
+ * order.
+ *
+ * <p>When a delayed stanza is finally handled, {@link SenderStanzaSequencer#current} returns it. The endpoint must then
+ * report the sequence number of that stanza, not of the last one received. It must also forward calls of
+ * {@link Endpoint#deferAckUntil} to that stanza.
  *
  * @param handler handles a stanza once it can no longer overtake an earlier one
  */

@@ -126,8 +126,8 @@ public final class Endpoints {
         void appendFromLog(String session, Stanza stanza, long logIndex, int indexInEntry, boolean copy);
 
         /**
-         * Adds a room stanza from the replicated log to the session's replica, and marks it as a stanza that other
-         * sessions also receive.
+         * Adds a room stanza from the replicated log to this node's replica of a session. The stanza is marked as a
+         * copy, because the room's other occupants also receive it.
          */
         default void appendFromLog(String session, Stanza stanza, long logIndex, int indexInEntry) {
             appendFromLog(session, stanza, logIndex, indexInEntry, true);
@@ -143,8 +143,8 @@ public final class Endpoints {
     }
 
     /**
-     * Sets the route to other XMPP servers (federation). The federation's event loop is added to {@link #loops},
-     * because it also sends stanzas to other cluster nodes.
+     * Sets the gateway through which stanzas reach other XMPP servers. The gateway's event loop is added to
+     * {@link #loops}, because it sends stanzas to other cluster nodes just as the endpoints' loops do.
      */
     public void remoteDomains(FederationGateway federation, EventLoop loop) {
         byLoop.computeIfAbsent(loop, first -> new HashSet<>());
@@ -199,8 +199,9 @@ public final class Endpoints {
     }
 
     /**
-     * Returns an open endpoint with this {@link Endpoint#audience}, or null if there is none. The audience is the key
-     * under which delivered presence is tracked; all connections of one component share it.
+     * Returns an open endpoint whose {@link Endpoint#audience} equals the given key, or null if there is none. The
+     * server tracks the presence that it has delivered to an endpoint under this key. All connections of one component
+     * share one key.
      */
     public @Nullable Endpoint ofAudience(String audience) {
         for (Endpoint endpoint : byId.values()) {

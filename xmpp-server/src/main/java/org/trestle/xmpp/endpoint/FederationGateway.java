@@ -83,7 +83,12 @@ public interface FederationGateway {
      */
     boolean admitsOccupant(int ofDomain, int total);
 
-    /** Handles a federation frame from another node. The frame must not be retained. */
+    /**
+     * Handles a frame of federation traffic from another node of this cluster. The buffer is valid only during the
+     * call.
+     *
+     * @param senderLost whether the cluster has declared the sending node lost
+     */
     void receive(NodeId from, ByteBuf frame, boolean senderLost);
 
     /**

@@ -45,7 +45,7 @@ final class KeepAlive {
         idleSinceNanos = now;
     }
 
-    /** Resets the idle timer and any outstanding ping for a new connection. */
+    /** Restarts the idle timer and forgets any unanswered ping, because the endpoint has a new connection. */
     void reconnected(long now) {
         idleSinceNanos = now;
         pingSent = false;

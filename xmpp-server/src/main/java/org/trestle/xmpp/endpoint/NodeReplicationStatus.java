@@ -16,8 +16,10 @@ public interface NodeReplicationStatus {
 
     /**
      * Returns whether this node's sessions can fail over. If so, clients may resend stanzas after resuming, and stanzas
-     * need sequence numbers for duplicate detection. The result stays true while the node temporarily has no standby,
-     * because a fenced node keeps its own sessions for resumption. Thread-safe.
+     * need sequence numbers for duplicate detection.
+     *
+     * <p>The result stays true while the node temporarily has no standby. Clients may resend stanzas even then, because
+     * a fenced node keeps its sessions and they can be resumed there. Thread-safe.
      */
     boolean supportsFailover();
 

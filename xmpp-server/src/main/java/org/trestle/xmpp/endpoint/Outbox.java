@@ -14,7 +14,10 @@ import org.trestle.xmpp.stanza.Stanza;
  * (XEP-0352), and writes all others to the stream. Confined to the event loop of the endpoint.
  */
 final class Outbox {
-    /** An unavailable presence from a room is never omitted to save queue space if it has at most this size. */
+    /**
+     * An unavailable presence of at most this size is always queued, even when other room stanzas from anonymous
+     * occupants are dropped to save queue space.
+     */
     private static final int SMALL_DEPARTURE_BYTES = 4096;
 
     private final Endpoint endpoint;
@@ -84,7 +87,7 @@ final class Outbox {
 
     /**
      * Returns whether to drop a room stanza instead of queuing it for this endpoint. Only stanzas from anonymous
-     * authors are dropped, so that they cannot fill the queue of a registered user.
+     * authors are ever dropped. The purpose is to keep anonymous users from filling the queue of a registered user.
      */
     boolean omits(Stanza stanza, Jid author) {
         boolean omit = endpoint.priority() != Priority.ANONYMOUS

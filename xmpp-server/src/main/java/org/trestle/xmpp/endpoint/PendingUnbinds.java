@@ -18,7 +18,10 @@ public final class PendingUnbinds {
     private final Map<String, Supplier<? extends CompletionStage<Void>>> toRetry = new ConcurrentHashMap<>();
 
     /**
-     * @param serving returns whether this node is currently in service; failed removals are retried only while it is
+     * Creates an instance with no pending removals.
+     *
+     * @param serving returns whether this node is in service. Failed removals from the session directory are retried
+     *     only while it returns true
      */
     public PendingUnbinds(BooleanSupplier serving) {
         this.serving = serving;
@@ -50,7 +53,10 @@ public final class PendingUnbinds {
         }
     }
 
-    /** Completes when all attempts that are now in flight have succeeded or failed. */
+    /**
+     * Returns a stage that completes when every removal from the session directory that is now in flight has succeeded
+     * or failed.
+     */
     public CompletionStage<Void> settled() {
         return CompletableFuture.allOf(inFlight.values().toArray(CompletableFuture[]::new));
     }

@@ -12,31 +12,36 @@ import org.trestle.xmpp.stanza.Stanza;
 
 /**
  * Decides whether another stanza may be queued for one endpoint. The decision depends on the node's memory budgets, on
- * the memory limit of the endpoint's account, and on how much of the queue an anonymous sender has already filled. An
- * endpoint with only a small backlog may also use the reserved part of the budgets, whatever its priority. Confined to
- * the event loop of the endpoint.
+ * the memory limit of the endpoint's account, and on how much of the queue an anonymous sender has already filled.
+ *
+ * <p>Part of each budget is reserved for high-priority traffic. An endpoint with only a small backlog may use that part
+ * too, whatever its priority. Confined to the event loop of the endpoint.
  */
 public final class QueueAdmission {
-    // Hard limits on the usage of a memory budget, in percent, by the recipient's priority. Above its limit, a
-    // recipient's stream is closed when a stanza arrives that cannot be bounced. SessionShedder normally frees memory
-    // much earlier, but it cannot interrupt a broadcast that runs within a single event loop task.
+    // The hard limits on memory usage, in percent of the memory budget, for recipients of each priority. If the usage
+    // is above a recipient's limit and a stanza that cannot be bounced arrives, the recipient's stream is closed. These
+    // limits are a last resort: SessionShedder normally frees memory much earlier, but cannot run in the middle of a
+    // large broadcast.
     private static final int ANONYMOUS_CEILING = 100;
     private static final int ACCOUNT_CEILING = 110;
     private static final int RESERVED_CEILING = 125;
 
     /**
-     * {@link #ANONYMOUS_CEILING} and {@link #ACCOUNT_CEILING} are lowered by this many percentage points for a
-     * recipient that has stopped reading.
+     * For a recipient that has stopped reading, the memory usage limits {@link #ANONYMOUS_CEILING} and
+     * {@link #ACCOUNT_CEILING} are lowered by this many percentage points.
      */
     private static final int SLOW_PEER_MARGIN = 10;
 
     /**
-     * A stanza of at most this size is accepted for a recipient with a small backlog until the memory usage reaches
-     * {@link #RESERVED_CEILING}. A burst of traffic to other peers therefore does not affect that recipient.
+     * The largest stanza that counts as small. A recipient with a small backlog is sent small stanzas until the node's
+     * memory usage reaches the highest limit, {@link #RESERVED_CEILING}. A burst of traffic to other peers therefore
+     * does not affect that recipient.
      */
     private static final int SMALL_STANZA_BYTES = 8 * 1024;
 
-    // The endpoint's queue limit is divided by these numbers to get the thresholds for anonymous senders.
+    // Each divisor defines a fraction of the endpoint's queue limit. Below 1/64, anonymous senders are not tracked. One
+    // anonymous sender may fill at most 1/4 of a stalled queue. A sender with at most 1/256 counts as a light user, and
+    // is exempt from the combined limit for anonymous senders.
     private static final int UNTRACKED_DIVISOR = 64;
     private static final int ONE_SENDER_DIVISOR = 4;
     private static final int MODEST_SENDER_DIVISOR = 256;
@@ -48,8 +53,8 @@ public final class QueueAdmission {
     private final long queueLimit;
 
     /**
-     * The minimum number of bytes that a stanza counts as, so that one total enforces both the limit in bytes and the
-     * limit in stanzas.
+     * The minimum size, in bytes, that is counted for each queued stanza. With this minimum, the queue's limit in bytes
+     * also limits the number of stanzas.
      */
     private final long minCost;
 
@@ -66,9 +71,9 @@ public final class QueueAdmission {
     }
 
     /**
-     * Returns whether this stanza may be refused if there is no room for it. For any other stanza, the recipient's
-     * stream is ended instead, so that the recipient does not miss a stanza without noticing. Stanzas from anonymous
-     * senders may always be refused, because such a sender must not be able to end another user's session.
+     * Returns whether this stanza may be refused when the recipient's queue is full. Messages and IQ requests may be
+     * refused. So may any stanza from an anonymous sender, who must not be able to end another user's session. If any
+     * other stanza does not fit, the recipient's stream is ended, so that the recipient does not miss it unnoticed.
      */
     public static boolean isRefusable(Stanza stanza, Priority sender) {
         return sender == Priority.ANONYMOUS || stanza instanceof Message || (stanza instanceof Iq iq && iq.isRequest());
@@ -107,9 +112,10 @@ public final class QueueAdmission {
     boolean admits(Stanza stanza, Priority sender) {
         int size = stanza.footprint();
         boolean anonymous = sender == Priority.ANONYMOUS;
-        // Part of each budget is reserved for recipients that keep up. A stanza from an anonymous sender to an account
-        // may use that part only while the account's backlog is small, so that anonymous senders cannot exhaust it by
-        // filling the queues of many accounts.
+        // Decide whether the stanza may use the reserved part of the memory budgets. Normally it may if the recipient
+        // keeps up with its output. A stanza from an anonymous sender to an account may use it only while the
+        // recipient's backlog is small. Otherwise, anonymous senders could exhaust the reserve by filling the queues of
+        // many accounts.
         boolean reserved = (anonymous && endpoint.priority() == Priority.ACCOUNT)
                 ? memory.behindBytes() + size <= MemoryLimits.SMALL_BACKLOG_BYTES && !memory.isStalled()
                 : isKeepingUp();
@@ -127,9 +133,9 @@ public final class QueueAdmission {
     }
 
     /**
-     * Returns whether there is room to queue a room stanza from an anonymous author. A rejected stanza is dropped
-     * without an error to its author, so stanzas are rejected only when the queue is at least half full or the node is
-     * short of memory.
+     * Returns whether a room stanza from an anonymous author may be queued. The check is lenient, because a rejected
+     * stanza is dropped without an error to its author. It fails only when the queue is at least half full or the node
+     * is short of memory.
      */
     boolean admitsFromRoom(Stanza stanza) {
         boolean fits = isKeepingUp()
@@ -180,10 +186,14 @@ public final class QueueAdmission {
     }
 
     /**
-     * Returns whether the queue has room for a stanza from an anonymous sender. No such stanza may fill the queue
-     * beyond three quarters of its limit. Once anonymous senders together hold half of the limit, only those that have
-     * little in the queue are admitted. While the peer is stalled, a single sender is also limited to a quarter, unless
-     * the stanza comes through a room.
+     * Returns whether the queue has room for a stanza from an anonymous sender. Three limits apply, each a fraction of
+     * the queue's capacity:
+     *
+     * <ul>
+     * <li>The whole queue must stay within three quarters.
+     * <li>Anonymous senders together must stay within one half. A sender with very little in the queue is exempt.
+     * <li>While the recipient is stalled, each anonymous sender must stay within one quarter. Room stanzas are exempt.
+     * </ul>
      */
     private boolean admitsFromAnonymous(Stanza stanza, boolean fromRoom) {
         long queued = queueCost();
@@ -207,8 +217,8 @@ public final class QueueAdmission {
     }
 
     /**
-     * Subtracts the stanzas that have left the queue from the queue usage of their anonymous senders. Called before a
-     * sender's usage is checked, and about once a second.
+     * Updates how much of the queue each anonymous sender occupies, by subtracting the stanzas that have left the
+     * queue. Called before a sender's usage is checked, and about once a second.
      */
     void expireShares() {
         AnonymousQueueUsage tracked = shares;
@@ -222,7 +232,7 @@ public final class QueueAdmission {
         }
     }
 
-    /** Returns the bytes that count against the endpoint's queue limit. */
+    /** Returns how full the endpoint's outbound queue is, in bytes, for comparison with its limit. */
     private long queueCost() {
         long retained = Math.max(memory.backlogBytes(), memory.backlogStanzas() * minCost);
         return Math.max(retained, congestion.excess());

@@ -65,9 +65,9 @@ public interface ResumptionHooks {
     }
 
     /**
-     * Returns whether the peer will resume its session and resend its unacknowledged stanzas, because this node may
-     * have failed over. If so, this node must neither finish handling those stanzas nor answer them with an error.
-     * Thread-safe.
+     * Returns whether the peer is expected to resume its session and resend its unacknowledged stanzas. This is the
+     * case when another node may have taken over this node's sessions. This node must then neither finish handling
+     * those stanzas nor answer them with an error. Thread-safe.
      */
     default boolean willResend() {
         return false;

@@ -24,8 +24,8 @@ public final class SessionMemory {
     private static final int ACCOUNT_PERCENT = 25;
 
     /**
-     * An anonymous session with a large outbound queue is replicated only while all large replicated queues together
-     * use at most this percentage of the memory for replicas.
+     * The percentage of the standby's replica memory above which anonymous sessions with large outbound queues are no
+     * longer replicated. The usage that is compared with it is the total of all large replicated queues of this node.
      */
     private static final int ANONYMOUS_REPLICA_PERCENT = 35;
 
@@ -67,9 +67,9 @@ public final class SessionMemory {
     }
 
     /**
-     * Reserves memory in the {@linkplain #routing routing budget} for a stanza that is about to be queued, and returns
-     * false if the stanza does not fit. A stanza for a short queue gets a higher priority than its sender, so it may
-     * use more of the budget. Anonymous senders may fill only half of any queue.
+     * Reserves memory in the {@linkplain #routing budget for stanzas in transit} for a stanza that is about to be
+     * queued, and returns false if the stanza does not fit. If the target queue is short, the stanza may use more of
+     * the budget than its sender's priority normally allows. Anonymous senders may fill only half of any queue.
      *
      * @param queued the bytes that the queue already holds
      * @param maxQueued the limit of that queue
@@ -139,8 +139,8 @@ public final class SessionMemory {
     }
 
     /**
-     * Returns whether the replicated queues of this node may grow by {@code bytes} for a session of this priority. It
-     * assumes that the standby has the same replica budget as this node.
+     * Returns whether the standby has room to replicate {@code bytes} more bytes of outbound queue for a session of
+     * this priority. The standby is not asked; it is assumed to have the same memory limit for replicas as this node.
      */
     boolean replicationAdmits(long bytes, Priority priority) {
         long share = priority == Priority.ANONYMOUS
@@ -158,8 +158,8 @@ public final class SessionMemory {
     }
 
     /**
-     * Frees memory if a budget is under pressure. Called about once a second, because a session can become stalled
-     * without using more memory.
+     * Ends sessions or closes connections if memory is running low. Called about once a second, because a session can
+     * stall, and so become a candidate for closing, without any change in memory usage.
      */
     public void tick() {
         heapShedder.tick();

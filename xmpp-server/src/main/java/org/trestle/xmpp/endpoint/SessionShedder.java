@@ -29,8 +29,8 @@ import org.trestle.xmpp.stream.StreamError;
  */
 final class SessionShedder {
     /**
-     * Anonymous sessions that together hold less than this percentage of the budget are not considered the cause of a
-     * memory shortage.
+     * Anonymous sessions are normally ended first when memory is short. They lose that precedence while they together
+     * use less than this percentage of the memory budget, because they are then not the cause of the shortage.
      */
     private static final int TOLERATED_ANONYMOUS_PERCENT = 10;
 
@@ -41,8 +41,8 @@ final class SessionShedder {
     private static final int RESCAN_PERCENT = 2;
 
     /**
-     * One shedding pass frees at most this percentage of the budget, because each stanza of an ended session must be
-     * stored or answered with an error.
+     * One pass ends only enough sessions to free this percentage of the memory budget. Ending a session is expensive,
+     * because each stanza in its queue must be stored or answered with an error.
      */
     private static final int BATCH_PERCENT = 10;
 
@@ -53,15 +53,16 @@ final class SessionShedder {
             "the server is short of memory, and too much is queued for this session; connect again");
 
     /**
-     * The classes of sessions, in the order in which they are ended. The sessions of a rank are ended when the usage
-     * exceeds {@code start} percent, until it has fallen to {@code target} percent.
+     * The groups into which sessions are sorted, in the order in which they are ended to free memory. The sessions of a
+     * group are ended once the memory usage exceeds {@code start} percent of the budget, until it has fallen to
+     * {@code target} percent.
      */
     private enum Rank {
         DETACHED_ANONYMOUS(55, 45),
         STALLED_ANONYMOUS(55, 45),
         /**
-         * Large sessions that have no connection and may wait days for their client. Ending one loses no messages,
-         * because the client reads them from its archives at its next login.
+         * Disconnected sessions that use much memory and may wait days for their client to resume them. Ending one
+         * loses no messages, because the client reads them from its archives at its next login.
          */
         LARGE_SLEEPING(70, 60),
         LARGE_ANONYMOUS(80, 70),
@@ -81,7 +82,7 @@ final class SessionShedder {
 
     private record Candidate(Endpoint endpoint, long bytes) {}
 
-    /** The sessions of one account or address that belong to the same rank. */
+    /** The sessions of one account or network address within one {@link Rank}, and their total memory usage. */
     private static final class Owner {
         final PriorityQueue<Candidate> largestFirst = new PriorityQueue<>(
                 2, Comparator.comparingLong(Candidate::bytes).reversed());
@@ -97,8 +98,10 @@ final class SessionShedder {
     private volatile long threshold;
 
     /**
-     * @param weight how much of the budget an endpoint holds
-     * @param action frees what an endpoint holds; called on the event loop of the endpoint
+     * Creates a shedder for one memory budget.
+     *
+     * @param weight returns how many bytes of the budget an endpoint uses
+     * @param action frees an endpoint's memory; called on the event loop of the endpoint
      */
     SessionShedder(
             Budget budget, Endpoints endpoints, ToLongFunction<EndpointMemory> weight, Consumer<Endpoint> action) {
@@ -110,7 +113,7 @@ final class SessionShedder {
         this.threshold = firstThreshold;
     }
 
-    /** Ends an endpoint to free its heap. Runs on the endpoint's event loop. */
+    /** Ends an endpoint's session to free the heap memory that it uses. Runs on the endpoint's event loop. */
     static void endSession(Endpoint endpoint) {
         if (!endpoint.isClosed()) {
             endpoint.context().meters().shed();
@@ -132,12 +135,13 @@ final class SessionShedder {
             endpoint.stream().drop();
         }
         endpoint.memory()
-                .newStream(); // The buffers that the closed stream still holds stop counting as the endpoint's memory.
+                .newStream(); // Stop counting the closed stream's buffers as the endpoint's memory.
     }
 
     /**
-     * Schedules a shedding pass if the budget's usage exceeds the threshold. The pass runs in a later task, because the
-     * caller may be in the middle of delivering a stanza.
+     * Called after the memory usage has grown. If the usage exceeds the threshold, schedules a pass that ends
+     * sessions to free memory. The pass runs in a later task, because the caller may be in the middle of delivering a
+     * stanza.
      */
     void charged(EventLoop loop) {
         if (budget.used() > threshold && running.compareAndSet(false, true)) {
@@ -157,8 +161,9 @@ final class SessionShedder {
     }
 
     /**
-     * Ends one batch of sessions and then schedules another pass. The next pass measures the usage again, because a
-     * stanza that is also queued for other sessions is not freed when one of them ends.
+     * Ends one batch of sessions and then schedules another pass, which measures the memory usage again. The amount
+     * freed cannot be predicted, because a stanza that is queued for several sessions stays in memory when only one of
+     * them ends.
      */
     private void pass() {
         long used = budget.used();
@@ -196,8 +201,8 @@ final class SessionShedder {
                 anonymous += endpoint.priority() == Priority.ANONYMOUS ? bytes : 0;
             }
         }
-        // End sessions of only one rank: the first whose memory threshold is exceeded. The next pass measures how much
-        // memory was actually freed before it considers further ranks.
+        // In one pass, end sessions from only one rank (group of sessions): the first rank whose memory threshold is
+        // exceeded. The next pass measures how much memory was freed before it considers further ranks.
         for (Map.Entry<Rank, Map<Object, Owner>> entry : ranks.entrySet()) {
             Rank rank = entry.getKey();
             long excess = used - SessionMemory.percent(budget, rank.target);

@@ -3,8 +3,8 @@ package org.trestle.xmpp.endpoint;
 import org.trestle.cluster.budget.Priority;
 
 /**
- * A sender of stanzas that can be paused: a stream of this node, or a sender on another node. Each congested recipient
- * (a holder) can request one pause, and reading resumes when the last holder has withdrawn its request. Thread-safe.
+ * A sender of stanzas that can be paused: a stream of this node, or a sender on another node. Any congested recipient
+ * can request a pause. Reading resumes when all recipients have withdrawn their requests. Thread-safe.
  */
 public interface StanzaSource {
 
@@ -12,17 +12,18 @@ public interface StanzaSource {
     Priority priority();
 
     /**
-     * Pauses reading from this sender because {@code holder} is congested. Repeated calls with the same holder have no
-     * further effect.
+     * Pauses reading from this sender until the congested recipient {@code holder} withdraws its request. Repeated
+     * calls by the same recipient have no further effect.
      */
     void pauseReading(Object holder);
 
-    /** Withdraws the pause request of {@code holder}, which has recovered or closed. */
+    /** Withdraws the pause request of the recipient {@code holder}, which is no longer congested or has closed. */
     void resumeReading(Object holder);
 
     /**
-     * Records that this source's stanza, and all earlier ones, were written to a component's socket or deliberately
-     * dropped. The router later sends a receipt to the sender's node.
+     * Called when the stanza that came with this source has been written to a component's socket or deliberately
+     * dropped. The call also covers all earlier stanzas. The router later confirms them to the sender's node with a
+     * receipt.
      */
     default void written() {}
 }

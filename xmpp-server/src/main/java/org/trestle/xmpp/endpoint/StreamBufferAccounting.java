@@ -5,14 +5,15 @@ import org.trestle.cluster.budget.Budget;
 import org.trestle.xmpp.stream.BufferUsageListener;
 
 /**
- * Charges the buffers of one stream to the node's budgets. It can outlive its endpoint, because a stream that has ended keeps
- * its output for a few seconds. Confined to the event loop of the endpoint.
+ * Counts the network buffers of one stream against the node's memory budgets. This object can outlive its endpoint,
+ * because a stream that has ended keeps its unsent output for a few seconds. Confined to the event loop of the
+ * endpoint.
  */
 final class StreamBufferAccounting implements BufferUsageListener {
     /**
      * When the usage of a memory budget exceeds this percentage, a stream that has ended discards its unsent output.
-     * The value is below all targets of {@code SessionShedder}, so the output of a stream that it ends is discarded
-     * too.
+     * The value is lower than any usage at which {@code SessionShedder} ends sessions, so ending a session to free
+     * memory also frees its output.
      */
     private static final int DISCARD_PERCENT = 40;
 

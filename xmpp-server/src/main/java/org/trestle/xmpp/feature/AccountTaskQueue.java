@@ -17,7 +17,10 @@ public final class AccountTaskQueue {
         return submit(account, new CompletableFuture<>().defaultExecutor(), work);
     }
 
-    /** Like {@link #submit(BareJid, Supplier)}, for any address. Work that has to wait is started on {@code executor}. */
+    /**
+     * Like {@link #submit(BareJid, Supplier)}, but the operations may be keyed by any JID. An operation that must wait
+     * for an earlier one is started on {@code executor}.
+     */
     public <T> CompletionStage<T> submit(Jid account, Executor executor, Supplier<CompletionStage<T>> work) {
         CompletableFuture<T> turn = new CompletableFuture<>();
         CompletableFuture<?> before = last.put(account, turn);

@@ -42,8 +42,10 @@ public final class ExternalTurnServerStore {
     private volatile CachedServers read = new CachedServers(-1, List.of());
 
     /**
-     * The cached list of servers. {@code after} is the number of table changes seen when it was read, and shows whether
-     * it is stale.
+     * The cached list of servers.
+     *
+     * @param after the value of the table's change counter when the list was read; the list is stale once the counter
+     *     has advanced
      */
     private record CachedServers(long after, List<ExternalTurnServer> relays) {}
 

@@ -15,7 +15,7 @@ import org.trestle.cluster.api.Tables;
 import org.trestle.cluster.api.VersionedEncoding;
 import org.trestle.store.blob.S3Location;
 
-/** Stores the policy and the bucket of uploads in the replicated state. Thread-safe. */
+/** Stores the upload policy and the S3 bucket settings in the replicated state. Thread-safe. */
 public final class UploadSettingsStore {
     private static final String POLICY_TABLE = "upload-policy";
     private static final String BUCKET_TABLE = "upload-bucket";
@@ -82,9 +82,11 @@ public final class UploadSettingsStore {
     }
 
     /**
-     * Returns whether this cluster may delete objects from the S3 bucket, which requires that one of {@code members} is
-     * a recorded owner. A cluster restored from a backup, or a node that has left its cluster, has the same bucket
-     * settings but new node IDs. It must not delete files that the original cluster still serves.
+     * Returns whether this cluster may delete objects from the S3 bucket. It may if one of {@code members} is recorded
+     * as an owner of the bucket, or if no owners are recorded.
+     *
+     * <p>The check protects the original cluster's files from a cluster that was restored from its backup, and from a
+     * node that has left it. Both have the same bucket settings as the original cluster, but new node IDs.
      */
     public boolean ownsBucket(List<NodeId> members) {
         Row row = tables.get(BUCKET_TABLE, OWNERS_KEY);

@@ -33,7 +33,7 @@ public final class UploadStore implements AutoCloseable {
     private final Subscription subscription;
     private volatile Totals total = Totals.NONE;
 
-    /** The number and the total size of some slots and files. */
+    /** The number and total size of a set of uploads, counting both reserved slots and stored files. */
     public record Totals(int files, long bytes) {
         static final Totals NONE = new Totals(0, 0);
 
@@ -140,9 +140,9 @@ public final class UploadStore implements AutoCloseable {
     }
 
     /**
-     * Calls the listener with the previous state of each stored file whose row is changed or deleted, on the thread
-     * that applies the Raft log. Log replay reports old changes again, so the listener must read the current state
-     * before it acts.
+     * Registers a listener that is called whenever the record of a stored file is changed or deleted. It receives the
+     * file's previous state, and runs on the thread that applies the Raft log. A replay of the log reports old changes
+     * again, so the listener must read the current record before it acts.
      */
     public Subscription onReplaced(Consumer<UploadRecord.Stored> listener) {
         return tables.watch(TABLE, (before, after) -> {

@@ -32,7 +32,10 @@ record UploadDownloadContext(
         Counter failures) {
     private static final Logger LOG = LoggerFactory.getLogger(UploadDownloadContext.class);
 
-    /** Closes a file or a connection without blocking the caller, and then ends the transfer. */
+    /**
+     * Closes a file or a connection on the disk executor, so that the caller does not block, and then runs
+     * {@code endTransfer}.
+     */
     void release(Closeable resource, Runnable endTransfer) {
         BlockingCalls.submit(diskExecutor, () -> {
                     resource.close();

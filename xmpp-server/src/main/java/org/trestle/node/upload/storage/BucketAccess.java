@@ -44,7 +44,7 @@ public final class BucketAccess {
         this.self = self;
     }
 
-    /** Returns a store for a location that need not be the configured one. */
+    /** Returns a blob store for the given S3 location, which may differ from the configured bucket. */
     public BlobStore open(S3Location location) throws IOException {
         return connector.connect(location);
     }

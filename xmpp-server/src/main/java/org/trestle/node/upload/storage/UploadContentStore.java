@@ -131,7 +131,10 @@ public final class UploadContentStore {
         return bucket.isOwnedBy(members());
     }
 
-    /** Returns the voting members that are up, in an order that all nodes agree on and that differs between blobs. */
+    /**
+     * Returns the voting members that are up, sorted by a hash of the blob name and the node ID. All nodes therefore
+     * compute the same order for one blob, while different blobs get different orders.
+     */
     List<NodeId> rankedNodes(String blob) {
         return cluster.status().peers().stream()
                 .filter(peer -> peer.voting() && peer.up())
@@ -175,7 +178,10 @@ public final class UploadContentStore {
         return sources;
     }
 
-    /** Records that a read has failed the checksum, so that the next repair verifies this node's copy. */
+    /**
+     * Records that the content of an upload did not match its checksum when it was read. The next repair pass then
+     * verifies this node's copy of the file.
+     */
     public void suspect(UploadRecord upload) {
         if (suspects.add(upload.id())) {
             LOG.warn(

@@ -18,7 +18,10 @@ import org.trestle.node.upload.catalog.UploadPolicy;
 import org.trestle.node.upload.catalog.UploadRecord;
 import org.trestle.node.upload.catalog.UploadSettingsStore;
 
-/** Runs expiry, repair and the removal of orphans on one background thread, while the node serves. Thread-safe. */
+/**
+ * Deletes expired uploads, repairs files with too few copies, and deletes content that no upload record refers to. It
+ * runs on one background thread while the node is in service. Thread-safe.
+ */
 public final class UploadMaintenance implements AutoCloseable {
     private static final Duration TICK = Duration.ofSeconds(5);
     private static final Duration PASS_INTERVAL = Duration.ofSeconds(30);
@@ -117,8 +120,8 @@ public final class UploadMaintenance implements AutoCloseable {
             return false;
         }
         long now = timers.nanos();
-        // Capture which nodes are up. If this differs from the last pass, a node has failed, returned or exceeded the
-        // holder timeout, and a new pass is due.
+        // Start a new maintenance pass if node availability has changed since the last one: a node has failed, has
+        // returned, or has been down so long that its copies no longer count.
         List<Object> alive = List.of(repairer.aliveNodes(), cluster.status().votersUp());
         boolean due = passWanted.getAndSet(false) || now - nextPassNanos >= 0 || !alive.equals(aliveAtLastPass);
         if (due) {

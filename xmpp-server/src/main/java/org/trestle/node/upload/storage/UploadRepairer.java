@@ -98,8 +98,8 @@ final class UploadRepairer {
             }
         } else if (holders.size() < wantedCopies() && isOwnTurn(upload, file, holders)) {
             ensureLocalCopy(upload, file);
-            // If the file still has too few live copies, keep the nodes that are down in its list of holders, because
-            // they may return with their copies.
+            // A node that is down is normally removed from the file's list of holders. If the file still has too few
+            // copies on live nodes, keep such nodes in the list, because they may return with their copies.
             List<NodeId> now = new ArrayList<>(
                     holders.size() + 1 < UploadContentStore.COPIES ? membersAmong(file.holders()) : holders);
             now.add(self);
@@ -120,9 +120,9 @@ final class UploadRepairer {
     }
 
     /**
-     * Returns whether this node should fetch a missing copy of the file. The nodes that rank highest for this file try
-     * first. After each pass in which the copy is still missing, one more node tries, because the earlier ones may have
-     * full disks.
+     * Returns whether this node should fetch a missing copy of the file. All nodes compute the same order of candidates
+     * for a file, and the first candidates try first. After each maintenance pass in which the copy is still missing,
+     * one more candidate tries, because the earlier ones may have full disks.
      */
     private boolean isOwnTurn(UploadRecord upload, UploadRecord.Stored file, List<NodeId> holders) throws IOException {
         int passes = waited.getOrDefault(upload.id(), 0);

@@ -31,7 +31,7 @@ record CallLookupRequest(String call, String passcode, String guest) {
                 .build();
     }
 
-    /** Returns the parent domain of a bridge's domain. */
+    /** Returns the parent domain of a call bridge's domain, such as {@code example.com} for {@code cb1.example.com}. */
     static String domain(String bridge) {
         return bridge.substring(bridge.indexOf('.') + 1);
     }

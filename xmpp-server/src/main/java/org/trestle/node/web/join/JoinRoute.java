@@ -142,8 +142,8 @@ public final class JoinRoute implements JsonRoute {
             // limit.
             attempt.failed();
         }
-        // If a space has refused the guest, the call bridges are still queried, as for an unknown call ID. Neither the
-        // response nor its timing then reveals that the space exists.
+        // If the call ID belongs to a space that has refused the guest, still query the call bridges, exactly as for an
+        // unknown call ID. The guest then cannot learn from the response or its timing that the space exists.
         CompletionStage<List<CallLookupResponse>> lookedUp =
                 admission.policy().allowsIdEntry() ? search.ask(lookup) : CompletableFuture.completedFuture(List.of());
         return lookedUp.thenCompose(answers -> {
@@ -237,7 +237,10 @@ public final class JoinRoute implements JsonRoute {
         json.writeEndArray();
     }
 
-    /** Tells the page which ways of joining to offer, and where a user who signs in connects. */
+    /**
+     * Returns the options that the join page needs: whether guests may enter a call ID, whether to offer sign-in, the
+     * XMPP domain, and the failover hosts.
+     */
     private HttpAnswer policy(HttpRequest request) {
         GuestPolicy policy = admission.policy();
         return JsonResponses.of(HttpResponseStatus.OK, json -> {

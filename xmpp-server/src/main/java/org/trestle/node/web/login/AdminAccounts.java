@@ -15,7 +15,7 @@ import org.trestle.auth.scram.ScramKeys;
  */
 public record AdminAccounts(Accounts accounts, OperatorAccountStore operators, Credentials passwords) {
 
-    /** Returns the caller for an account, or null if the account has no administrative access. */
+    /** Returns the name and role of an account, or null if the account has no administrative access. */
     @Nullable
     AdminPrincipal find(String account) {
         if (account.indexOf('@') >= 0) {

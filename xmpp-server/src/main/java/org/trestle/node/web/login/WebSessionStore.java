@@ -40,8 +40,8 @@ final class WebSessionStore {
     static final int MAX_SESSIONS_PER_ACCOUNT = 50;
 
     /**
-     * The name of the replicated table of sessions, keyed by token hash. The leading dot marks it as a table that is
-     * ignored when the contents of two clusters are compared.
+     * The name of the replicated table of login sessions, keyed by token hash. The leading dot means that a node may
+     * discard its rows in this table when it joins another cluster.
      */
     static final String TABLE = ".page-sessions";
 

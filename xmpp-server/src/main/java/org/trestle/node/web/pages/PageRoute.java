@@ -26,8 +26,10 @@ public final class PageRoute implements HttpRoute {
     private final FailoverHosts others;
 
     /**
-     * @param commands the console commands, which the pages can also run
-     * @param others the nodes to which calls fail over
+     * Creates the route.
+     *
+     * @param commands the console commands, which the web pages can also run
+     * @param others the other nodes to which a browser in a call can fail over
      */
     public PageRoute(PageFiles files, List<ConsoleCommand<?>> commands, FailoverHosts others) {
         this.others = others;

@@ -31,12 +31,20 @@ final class ApiV1Exception extends Exception {
         this.detail = detail;
     }
 
-    /** @param error the name of the machine-readable element */
+    /**
+     * Returns an error with the given HTTP status.
+     *
+     * @param error the name of the XML element that identifies the error to scripts
+     */
     static ApiV1Exception of(HttpResponseStatus status, String error, String message) {
         return new ApiV1Exception(status, XmlResponses.of(error), message);
     }
 
-    /** @param error the name of the machine-readable element, which is specific to the type of the missing object */
+    /**
+     * Returns a 404 error for an object that does not exist.
+     *
+     * @param error the name of the XML element that identifies the error to scripts; each type of object has its own
+     */
     static ApiV1Exception missing(String error, String message) {
         return of(HttpResponseStatus.NOT_FOUND, error, message);
     }
@@ -114,7 +122,10 @@ final class ApiV1Exception extends Exception {
         return new ApiV1Exception(HttpResponseStatus.SERVICE_UNAVAILABLE, XmlResponses.of("databaseNotReady"), message);
     }
 
-    /** Returns the response, with the machine-readable element first and the description after it. */
+    /**
+     * Returns the HTTP response for this error. Its body is a {@code failureDetails} element that contains the error's
+     * identifying element, followed by the description.
+     */
     HttpAnswer answer() {
         HttpAnswer answer = XmlResponses.answer(
                 status,

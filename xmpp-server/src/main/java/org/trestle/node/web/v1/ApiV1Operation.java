@@ -63,7 +63,8 @@ public enum ApiV1Operation {
     private final String subPath;
     private final String summary;
 
-    // The warning is suppressed because the constructor stores an unmodifiable copy of the list.
+    // Error Prone's warning about a mutable enum field is suppressed, because the constructor stores an unmodifiable
+    // copy of the list.
     @SuppressWarnings("ImmutableEnumChecker")
     private final List<String> fields;
 

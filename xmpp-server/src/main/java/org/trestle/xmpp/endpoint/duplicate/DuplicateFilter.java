@@ -20,12 +20,18 @@ public final class DuplicateFilter {
      */
     private static final int WINDOW = Long.SIZE;
 
-    /** The heap, in bytes, that the filter uses for one sender: its name, its window and its map entry. */
+    /**
+     * The heap, in bytes, that the filter uses for one sender: the sender's name, the bitmap of received sequence
+     * numbers and the map entry.
+     */
     private static final int SENDER_BYTES = 144;
 
     private static final class Window {
         int last;
-        /** A bitmap of received numbers. Bit 0 stands for {@code last - 1}. */
+        /**
+         * A bitmap of the recently received sequence numbers below the highest one, {@code last}. Bit i is set if the
+         * number {@code last - 1 - i} was received.
+         */
         long receivedBits;
     }
 
@@ -84,7 +90,7 @@ public final class DuplicateFilter {
         return (long) bySender.size() * SENDER_BYTES;
     }
 
-    /** Forgets all but the most recent senders. */
+    /** Reduces the filter to the given number of senders, by discarding those that were least recently used. */
     public void trim(int senders) {
         Iterator<String> oldestFirst = bySender.keySet().iterator();
         while (bySender.size() > senders) {

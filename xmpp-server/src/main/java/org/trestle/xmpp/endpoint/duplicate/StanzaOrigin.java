@@ -1,8 +1,9 @@
 package org.trestle.xmpp.endpoint.duplicate;
 
 /**
- * Identifies a stanza across a failover, so that the node which continues a session does not deliver it twice. A routed
- * stanza has its sender's sequence number, a room stanza has a {@link LogPosition}, and the server's own stanzas have neither.
+ * Identifies a stanza across a failover, so that the node that takes over a session does not deliver the stanza twice.
+ * A routed stanza is identified by its sender's sequence number, and a room stanza by its {@link LogPosition}. Stanzas
+ * that the server itself generates have no identifier.
  */
 public interface StanzaOrigin {
     /** Returns the origin of a stanza that has neither a sequence number nor a log position. */
@@ -11,8 +12,8 @@ public interface StanzaOrigin {
     }
 
     /**
-     * Returns the ID of the sender's series of sequence numbers, or an empty string if the stanza has no sequence
-     * number.
+     * Returns the ID that tells this sender's sequence numbers apart from those of other senders. Returns an empty
+     * string if the stanza has no sequence number.
      */
     String sequenceId();
 

@@ -10,7 +10,10 @@ import org.trestle.xmpp.stanza.Message;
  * and any other stanza directly. The methods are called on the sender's event loop.
  */
 public interface DeliveryPaths {
-    /** Returns whether the recipient would get this message from the log if it were routed now. */
+    /**
+     * Returns whether this message, if it were routed now, would be delivered through the replicated log instead of
+     * directly.
+     */
     boolean usesLog(Message message, Jid from, Priority sender);
 
     /**
@@ -19,6 +22,9 @@ public interface DeliveryPaths {
      */
     CompletionStage<?> awaitLogDeliveries();
 
-    /** Runs {@code task} when the other nodes have received the stanzas that the calling event loop has sent. */
+    /**
+     * Runs {@code task} once the other nodes have received all stanzas that the calling event loop has sent to them
+     * directly so far.
+     */
     void afterDirectDeliveries(Runnable task);
 }

@@ -25,8 +25,8 @@ import org.trestle.xmpp.stanza.Stanza;
  */
 public final class SenderStanzaSequencer {
     /**
-     * A stanza that was sent this long ago is assumed to have reached the recipient's node, so no round trip is made to
-     * confirm it. The assumption is safe because a node that lags by more than this is about to lose its lease.
+     * A stanza that was sent this long ago is assumed to have reached the recipient's node, so later stanzas do not
+     * wait for a confirmation. A node that lags by more than this time is about to lose its lease anyway.
      */
     private static final long ARRIVED_AFTER_NANOS = Duration.ofSeconds(3).toNanos();
 
@@ -49,8 +49,9 @@ public final class SenderStanzaSequencer {
         void handle(Stanza stanza);
 
         /**
-         * Reports that the stanza being received must wait. The sender must not acknowledge it before {@code handled}
-         * completes, and must limit the number of such stanzas.
+         * Tells the endpoint that the stanza that it is receiving will be handled later, to preserve the order. The
+         * endpoint must not acknowledge the stanza before {@code handled} completes, and must limit the number of such
+         * waiting stanzas.
          *
          * @return the stanza's sequence number
          */
@@ -60,8 +61,8 @@ public final class SenderStanzaSequencer {
     }
 
     /**
-     * A received stanza that was delayed to preserve the order, and the commits that must finish before it is
-     * acknowledged.
+     * A received stanza whose handling was delayed to preserve the order. It also collects the commits that handling it
+     * starts, which must finish before the stanza is acknowledged.
      */
     public static final class DeferredStanza {
         private final Stanza stanza;
@@ -126,7 +127,7 @@ public final class SenderStanzaSequencer {
      * @param committed completes on the sender's event loop when this node has applied the message's log entry, or when
      *     the commit has failed
      */
-    @SuppressWarnings("ReferenceEquality") // Messages that are committed in one batch share the same future.
+    @SuppressWarnings("ReferenceEquality") // Futures are compared by reference: messages in one commit share a future.
     public void sentThroughLog(Jid to, CompletableFuture<?> committed) {
         sentThroughLog = true;
         logRecipients |= bitOf(to);
@@ -215,8 +216,8 @@ public final class SenderStanzaSequencer {
     }
 
     /**
-     * Handles the deferred stanzas in order, and stops at the next one that could overtake an earlier stanza. The wait
-     * of the first deferred stanza has ended when this is called.
+     * Handles the first deferred stanza, whose wait has just ended. Then continues with the following ones in order,
+     * until one of them must wait because it could overtake an earlier stanza.
      */
     private void resume() {
         Queue<DeferredStanza> queue = deferred;
