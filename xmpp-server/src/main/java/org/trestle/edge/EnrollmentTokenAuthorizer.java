@@ -37,7 +37,11 @@ final class EnrollmentTokenAuthorizer implements ClusterAuthorizer {
         String decide(Enrollment enrollment) throws IOException;
     }
 
-    /** @param worker runs one task at a time */
+    /**
+     * Creates an authorizer for the enrollment that is stored in {@code directory}.
+     *
+     * @param worker runs the blocking file operations; it must run only one task at a time
+     */
     EnrollmentTokenAuthorizer(EdgeDataDirectory directory, Executor worker, Supplier<Instant> clock) {
         this.directory = directory;
         this.worker = worker;

@@ -54,8 +54,11 @@ public final class Admission {
     }
 
     /**
-     * @param maxConnections connections at once
-     * @param maxUnauthenticated unauthenticated connections for each IPv4 address or IPv6 /64 network
+     * Creates the connection limits of one listener.
+     *
+     * @param maxConnections the maximum number of simultaneous connections
+     * @param maxUnauthenticated the maximum number of unauthenticated connections from one IPv4 address or IPv6 /64
+     *     network
      */
     public Admission(int maxConnections, int maxUnauthenticated, EventCounters<Event> counters, HandshakeGate gate) {
         this.maxConnections = maxConnections;
@@ -137,8 +140,9 @@ public final class Admission {
      * @param close closes the connection if it is displaced later; called on any thread
      */
     public @Nullable Ticket admit(ConnectionPeer peer, Runnable close) {
-        // Count a client address separately for each edge (DMZ proxy) that reports it. Edges are not trusted: with a
-        // shared count, an edge could report a victim's address until the victim's limit is used up.
+        // If the client arrives through an edge (DMZ proxy), count its address separately for that edge. Edges are not
+        // trusted. With one shared count, a compromised edge could lock out a victim by reporting many connections from
+        // the victim's address.
         String address = IpRateLimitKey.of(peer.client());
         return admit(peer, peer.edge() == null ? address : peer.edge() + "/" + address, close);
     }
@@ -198,7 +202,10 @@ public final class Admission {
         return connections.get();
     }
 
-    /** Admits no further connections. Completes when the last connection is closed and its stream has been notified. */
+    /**
+     * Stops admitting connections. The returned stage completes when all admitted connections have closed and have been
+     * released ({@link Ticket#release}).
+     */
     public CompletionStage<Void> close() {
         closed = true;
         if (connections.get() == 0) {

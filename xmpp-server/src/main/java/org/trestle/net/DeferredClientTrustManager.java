@@ -8,9 +8,9 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.X509ExtendedTrustManager;
 
 /**
- * A trust manager that accepts any client certificate and defers validation to SASL. It names the configured CAs when
- * it requests the certificate, and TLS proves that the client has the key. A client with an untrusted certificate can
- * therefore still log in with its password.
+ * A trust manager that accepts any client certificate during the TLS handshake; SASL validates the certificate later. A
+ * client with an untrusted certificate can therefore still log in with its password. The certificate request still
+ * lists the configured CAs, and TLS still proves that the client has the private key.
  */
 final class DeferredClientTrustManager extends X509ExtendedTrustManager {
     private final List<X509Certificate> authorities;

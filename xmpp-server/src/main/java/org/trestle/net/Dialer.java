@@ -38,7 +38,7 @@ public final class Dialer {
                 .handler(new ChannelInitializer<Channel>() {
                     @Override
                     protected void initChannel(Channel channel) {
-                        // The caller installs its handlers when the connection is established.
+                        // Add no handlers here. The caller adds its own once the connection is established.
                     }
                 })
                 .connect(address, source == null ? null : new InetSocketAddress(source, 0));

@@ -31,7 +31,7 @@ public final class ExporterSecrets implements KeyLogCallback {
      */
     private static final int MAX_SECRETS = 4096;
 
-    /** The secrets by the native address of their connection. */
+    /** The captured exporter secrets. The key is the native pointer of the BoringSSL connection. */
     private final Map<Long, byte[]> secrets = new LinkedHashMap<>() {
         private static final long serialVersionUID = 1L;
 

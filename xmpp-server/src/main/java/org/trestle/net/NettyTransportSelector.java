@@ -28,7 +28,7 @@ public final class NettyTransportSelector {
                 Epoll.isAvailable() ? EpollIoHandler.newFactory() : NioIoHandler.newFactory());
     }
 
-    /** Returns the socket channel class that matches the groups of this class. */
+    /** Returns the socket channel class, epoll or NIO, that works with the event loops that {@link #group} creates. */
     public static Class<? extends SocketChannel> socketChannel() {
         return Epoll.isAvailable() ? EpollSocketChannel.class : NioSocketChannel.class;
     }

@@ -71,7 +71,10 @@ public final class RemoteServerTrustManager extends X509ExtendedTrustManager {
                 .generateCertificates(new ByteArrayInputStream(pem.getBytes(StandardCharsets.UTF_8)));
     }
 
-    /** Returns this class's explanation from the exception's causes, or null if the failure has another reason. */
+    /**
+     * Returns the operator-facing explanation if {@code failed} was caused by this trust manager rejecting a server's
+     * certificate. Returns null for any other failure.
+     */
     public static @Nullable String explanation(Throwable failed) {
         for (Throwable cause = failed; cause != null; cause = cause.getCause()) {
             if (cause instanceof Refused) {
@@ -119,7 +122,7 @@ public final class RemoteServerTrustManager extends X509ExtendedTrustManager {
             }
         }
         try {
-            delegate.checkServerTrusted(chain, kind); // This overload checks everything except the host name.
+            delegate.checkServerTrusted(chain, kind); // Check again without the host name, to isolate the cause.
         } catch (CertificateException unknown) {
             String issuer = chain[chain.length - 1].getIssuerX500Principal().getName();
             return new Refused("its certificate is from " + issuer + ", which is not trusted here: " + remedy, refused);

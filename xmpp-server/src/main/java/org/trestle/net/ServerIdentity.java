@@ -25,7 +25,7 @@ public record ServerIdentity(
         chain = List.copyOf(chain);
     }
 
-    /** Creates an identity with a complete chain. */
+    /** Creates an identity (a private key and its certificate chain) whose chain has no missing issuer. */
     public ServerIdentity(
             PrivateKey key,
             List<X509Certificate> chain,

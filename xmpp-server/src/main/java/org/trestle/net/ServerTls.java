@@ -43,9 +43,9 @@ public final class ServerTls {
     /** The TLS implementation. */
     public enum Provider {
         /**
-         * Selects the provider automatically. The JDK is preferred if it can export keying material for
-         * {@code tls-exporter} channel binding, which requires Java 25. On older versions BoringSSL is used, because
-         * its handshakes cost half as much. If BoringSSL does not load, the JDK is the fallback.
+         * Selects the TLS provider automatically. On Java 25 and later it is the JDK, which can export the keying
+         * material for {@code tls-exporter} channel binding from that version on. On older versions it is BoringSSL,
+         * whose handshakes cost half as much as the JDK's. If BoringSSL does not load, the JDK is used.
          */
         AUTO,
         /** Uses BoringSSL, and fails if its library does not load. */

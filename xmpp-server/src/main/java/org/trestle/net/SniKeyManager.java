@@ -52,20 +52,20 @@ public final class SniKeyManager extends X509ExtendedKeyManager {
         previous = current;
     }
 
-    /** Returns the node's own identity. */
+    /** Returns the node's default key and certificate, which clients get if no domain's certificate applies. */
     public ServerIdentity own() {
         return Objects.requireNonNull(current.identities().get(OWN));
     }
 
-    /** Replaces all identities. */
+    /** Replaces all keys and certificates: the node's default ({@code own}) and those of the individual domains. */
     public void replace(ServerIdentity own, Map<String, ServerIdentity> byDomain) {
         Map<String, ServerIdentity> all = new HashMap<>();
         byDomain.forEach((domain, identity) -> all.put(SubjectAltNames.ascii(domain), identity));
         all.put(OWN, own);
         if (all.equals(current.identities())) {
-            // Nothing has changed, so keep the current snapshot of certificates. A new snapshot would evict the
-            // previous one, which handshakes in progress may still use. It would also make the TLS provider cache the
-            // same keys again.
+            // The certificates are unchanged, so do not create a new snapshot of them. Only the last two snapshots are
+            // kept, and handshakes in progress may still use the older one. A new snapshot would also make the TLS
+            // provider cache the same keys again.
             return;
         }
         previous = current;
@@ -91,7 +91,10 @@ public final class SniKeyManager extends X509ExtendedKeyManager {
         return keyType.equals(algorithm) || keyType.startsWith(algorithm + "_");
     }
 
-    /** Whether any key has a type that BoringSSL does not support. */
+    /**
+     * Returns whether the JDK's TLS provider must be used, because BoringSSL does not support the type of one of the
+     * private keys.
+     */
     public boolean needsJdkProvider() {
         return current.unsupportedByBoringSsl();
     }
@@ -103,9 +106,9 @@ public final class SniKeyManager extends X509ExtendedKeyManager {
     }
 
     /**
-     * Returns the name of the certificate to present for a host. That is the host's own certificate if there is one.
-     * Otherwise it is the parent domain's certificate if that also covers the host, as is common for a room service.
-     * The fallback is the node's default certificate.
+     * Selects the certificate to present for a host, and returns the name under which it is stored. The first choice is
+     * the host's own certificate. The second is the parent domain's certificate if it is also valid for the host, as is
+     * common for a MUC service. The fallback is the node's default certificate.
      */
     private static String identityName(Generation generation, String host) {
         if (generation.identities().containsKey(host)) {
@@ -116,7 +119,7 @@ public final class SniKeyManager extends X509ExtendedKeyManager {
         return ofParent != null && ofParent.covers(host) ? parent : OWN;
     }
 
-    /** Whether there is an identity for this host. */
+    /** Returns whether this host has its own certificate, or the node's default certificate is valid for it. */
     public boolean covers(String host) {
         Map<String, ServerIdentity> all = current.identities();
         return all.containsKey(SubjectAltNames.ascii(host)) || own().covers(host);

@@ -36,7 +36,10 @@ public final class SubjectAltNames {
         return names(certificate).stream().map(SubjectAltNames::text).toList();
     }
 
-    /** Returns all names in a certificate request, in the same format. */
+    /**
+     * Returns all subject alternative names in a certificate signing request, formatted as by
+     * {@link #all(X509Certificate)}.
+     */
     public static List<String> all(PKCS10CertificationRequest request) {
         return names(request.getRequestedExtensions()).stream()
                 .map(SubjectAltNames::text)

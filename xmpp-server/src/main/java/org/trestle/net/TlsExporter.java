@@ -74,8 +74,8 @@ public final class TlsExporter {
     }
 
     /**
-     * Derives the binding data of a TLS 1.3 connection from a secret that {@link ExporterSecrets} captured (RFC 8446
-     * 7.5).
+     * Computes the {@code tls-exporter} channel binding data of a TLS 1.3 connection from its exporter secret (RFC 8446
+     * 7.5). {@link ExporterSecrets} captures that secret from BoringSSL.
      */
     public static byte[] data(byte[] exporterSecret) {
         ExtendedDigest hash = exporterSecret.length == SHA384_OCTETS ? new SHA384Digest() : new SHA256Digest();

@@ -34,7 +34,7 @@ public final class TrialHandshake {
             SslContext client = SslContextBuilder.forClient()
                     .sslProvider(SslProvider.JDK)
                     .trustManager(chain.get(chain.size() - 1))
-                    .endpointIdentificationAlgorithm(null) // Host names are checked elsewhere, per domain.
+                    .endpointIdentificationAlgorithm(null) // Host names are checked elsewhere, for each domain.
                     .build();
             return failure(client, server);
         } catch (SSLException | RuntimeException unusable) {
@@ -97,7 +97,7 @@ public final class TrialHandshake {
     /** Ignores exceptions, because the failure is read from the handshake future. */
     private static final class ExceptionIgnorer extends ChannelInboundHandlerAdapter {
         @Override
-        @SuppressWarnings("deprecation") // netty still reports inbound errors through this method
+        @SuppressWarnings("deprecation") // Netty still reports inbound errors through this deprecated method.
         public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {}
     }
 }

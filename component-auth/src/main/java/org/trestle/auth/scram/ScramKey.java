@@ -12,7 +12,7 @@ import java.util.Base64;
  */
 public record ScramKey(ScramHash hash, byte[] salt, int iterations, byte[] storedKey, byte[] serverKey) {
 
-    /** The minimum required by RFC 7677 section 4. */
+    /** The minimum PBKDF2 iteration count, as required by RFC 7677 section 4. */
     public static final int MIN_ITERATIONS = 4096;
 
     /** The maximum iteration count. A higher one would let one account keep a core busy for minutes. */

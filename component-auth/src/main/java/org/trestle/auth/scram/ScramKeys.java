@@ -106,8 +106,8 @@ public record ScramKeys(List<ScramKey> all, @Nullable ScramKeys alternate) {
     }
 
     /**
-     * Writes the primary keys, which must be complete. Each consists of the iteration count and the length-prefixed
-     * salt, stored key and server key.
+     * Writes the SHA-1, SHA-256 and SHA-512 keys, which must all exist. The alternate keys are not written. Each key
+     * consists of the iteration count and the length-prefixed salt, stored key and server key.
      */
     public void encode(DataOutputStream out) throws IOException {
         encode(sha1(), out);
@@ -120,7 +120,10 @@ public record ScramKeys(List<ScramKey> all, @Nullable ScramKeys alternate) {
         return new ScramKeys(decode(ScramHash.SHA_1, in), decode(ScramHash.SHA_256, in), decode(ScramHash.SHA_512, in));
     }
 
-    /** Writes any subset of the primary keys. For each hash function, a flag says whether its key follows. */
+    /**
+     * Writes the keys of a set that may lack some hash functions. For each hash function, a flag says whether its key
+     * follows. The alternate keys are not written.
+     */
     public void encodeSubset(DataOutputStream out) throws IOException {
         for (ScramHash hash : ScramHash.values()) {
             ScramKey key = of(hash);

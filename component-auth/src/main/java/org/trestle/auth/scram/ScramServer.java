@@ -123,7 +123,8 @@ public final class ScramServer {
     }
 
     private ScramReply answer(ScramClientFirstMessage parsed, String jid) {
-        // The decoy is always computed, so that timing does not reveal whether the account exists.
+        // Compute the decoy key, which stands in for an unknown account's key, even if the account exists. Timing then
+        // does not reveal which accounts exist.
         ScramKey decoy = decoys.key(parameters.hash(), jid);
         ScramKeys keys;
         try {

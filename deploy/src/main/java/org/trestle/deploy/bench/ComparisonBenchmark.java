@@ -9,8 +9,9 @@ import java.util.regex.Pattern;
 /**
  * A benchmark that compares servers in one run and writes one page of results.
  *
- * @param name the argument of {@code deploy/bench}, and the base name of the files
- * @param conditions describes the run in Markdown; {@code {name}} stands for the fact with that name
+ * @param name the argument of {@code deploy/bench} that selects this benchmark, and the base name of the result files
+ * @param conditions a Markdown description of the run; a placeholder such as {@code {host}} is replaced with the value
+ *     that {@link Results#note} recorded under that name
  * @param options the help text of the benchmark's own options
  */
 public record ComparisonBenchmark(String name, String title, String conditions, String options) {

@@ -7,12 +7,13 @@ import java.util.Optional;
 import java.util.OptionalDouble;
 
 /**
- * A performance target: an upper limit for one server's result in a workload.
+ * A performance target: an upper limit for one server's result in a workload. The limit is either absolute or relative
+ * to the best result of other servers.
  *
  * @param server the server to which the target applies
- * @param share the factor by which the best result of {@code others} is multiplied to get the limit. If {@code others}
- *     is empty, this value is the limit itself.
- * @param others the servers to compare with
+ * @param share for a relative target, the factor by which the best result of {@code others} is multiplied; for an
+ *     absolute target, the limit itself
+ * @param others the servers to compare with; empty for an absolute target
  */
 public record PerformanceTarget(String server, double share, List<String> others) {
 

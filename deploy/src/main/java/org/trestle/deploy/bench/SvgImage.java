@@ -99,7 +99,10 @@ public record SvgImage(String title, int width, int height, List<Shape> shapes) 
         }
     }
 
-    /** A target marker: a vertical line that is taller than the bar, with a border that separates it from the bar. */
+    /**
+     * A vertical line that marks a performance target in a bar chart. It is taller than the bar that it crosses, and
+     * has a border so that it stands out against that bar.
+     */
     public record Stroke(double middle, int y, int height) implements Shape {
         private static final double HALF = 1.5;
         private static final double BORDER = 1.5;

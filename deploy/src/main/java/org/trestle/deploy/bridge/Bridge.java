@@ -141,9 +141,8 @@ final class Bridge {
     }
 
     /**
-     * Waits, up to a timeout, until the bridge has handled all input on the connections that are older than
-     * {@code line}. This preserves the order of stanzas when the server switches delivery from an older connection to
-     * {@code line}.
+     * Waits until the bridge has handled all input on the connections that were opened before {@code line}, or until a
+     * timeout. Stanzas thus stay in order when the server switches its deliveries to a newer connection.
      */
     void awaitOlder(BridgeConnection line) {
         long end = System.nanoTime() + DRAIN_TIMEOUT_NANOS;
@@ -206,7 +205,10 @@ final class Bridge {
         return line == null ? null : line.connection();
     }
 
-    /** Returns the connection used for sending. Another one is chosen only when the current one is lost. */
+    /**
+     * Returns the connection through which the bridge sends, or null if none is established. The bridge keeps using the
+     * same connection until it is lost.
+     */
     private @Nullable BridgeConnection line() {
         BridgeConnection last = activeLine;
         if (last.node() != null) {

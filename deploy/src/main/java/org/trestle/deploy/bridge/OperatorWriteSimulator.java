@@ -95,8 +95,8 @@ public final class OperatorWriteSimulator {
     private void read(Path directory) {
         try {
             NodeConsole.Answer list = NodeConsole.execute(directory, "callbridge", "list");
-            // Ignore a list that carries the warning about stale data. There are two texts, because older releases word
-            // the warning differently.
+            // Record the list only if the output has no warning that the node's state may be stale. Older releases word
+            // that warning differently, so both texts are checked.
             if (list.success()
                     && !list.text().contains("showing its last known state")
                     && !list.text().contains("this is what it knew last")) {
@@ -142,8 +142,9 @@ public final class OperatorWriteSimulator {
     }
 
     /**
-     * Compares the state fingerprints of the running nodes. Returns 0 if all are equal, otherwise the number of
-     * distinct fingerprints minus one. Returns -1 if the nodes are at different log indexes and cannot be compared.
+     * Checks whether the running nodes have the same replicated state, by comparing their fingerprints (hashes of that
+     * state). Returns the number of distinct fingerprints minus one, so 0 means that all nodes agree. Returns -1 if the
+     * nodes are at different log indexes and cannot be compared.
      */
     public int differences() {
         List<String> fingerprints = new ArrayList<>();

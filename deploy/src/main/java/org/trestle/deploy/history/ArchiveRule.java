@@ -20,7 +20,7 @@ import java.util.Set;
  * messages with those IDs and in that order.
  */
 final class ArchiveRule extends HistoryRule {
-    /** An archive as one node lists it. */
+    /** Identifies one reading of a message archive: the archive's owner, and the node through which it was read. */
     private record Listing(String owner, String node) {}
 
     private final Map<MessageKey, HistoryEvent> acknowledged = new LinkedHashMap<>();

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class ConfirmedDeliveries {
 
     /**
-     * A client's acknowledgement.
+     * An XEP-0198 acknowledgement that a client has sent, and that the server is not yet known to have received.
      *
      * @param message the first message that the client sent after the acknowledgement; null until it sends one
      */
@@ -22,8 +22,9 @@ final class ConfirmedDeliveries {
 
     private final Map<String, ClientAck> pendingAcks = new HashMap<>();
     /**
-     * Maps each client to its sessions. The inner key is the history line at which a session began. The inner value is
-     * the line of that session's last client acknowledgement that the server certainly received.
+     * For each session of each client, the latest client acknowledgement that the server has certainly received. The
+     * outer key is the client. Both the session (inner key) and the acknowledgement (value) are identified by their
+     * line numbers in the history file.
      */
     private final Map<String, NavigableMap<Long, Long>> known = new HashMap<>();
 

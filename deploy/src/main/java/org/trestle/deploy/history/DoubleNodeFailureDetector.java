@@ -9,12 +9,16 @@ import java.util.Set;
 
 /**
  * Detects double failures, in which a second node fails before the cluster has fully recovered from the first failure.
- * They are the one exception to the delivery guarantee. A session on one failed node may have lost its replica too, and
- * the other failed node may have held messages for that session. The guarantee still applies to sessions on the
- * surviving node.
+ *
+ * <p>Double failures are the only exception to the delivery guarantee. A session on a failed node can lose messages,
+ * because the other failed node may have held the session's replica or messages for it. The guarantee still applies to
+ * sessions on the surviving node.
  */
 final class DoubleNodeFailureDetector {
-    /** The part of the history between two events that report a fully healthy cluster ({@code whole}). */
+    /**
+     * A section of the test's event history that lies between two reports of a fully healthy cluster ({@code whole}
+     * events).
+     */
     private static final class Period {
         private final long firstLine;
         private long lastLine = Long.MAX_VALUE;

@@ -19,8 +19,8 @@ final class DurabilityRule extends HistoryRule {
     private long lastAttempt;
 
     /**
-     * The highest value that a rollback to a backup may have discarded; the values are consecutive numbers. A value up
-     * to this one is no longer added to {@link #known}, the set of values that every read must include.
+     * The highest test value that a rollback to a backup may have discarded. The test writes consecutive numbers as its
+     * values. Later reads may or may not return a value up to this one, so such values are not added to {@link #known}.
      */
     private long uncertainThrough;
 

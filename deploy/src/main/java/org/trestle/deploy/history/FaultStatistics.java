@@ -36,8 +36,8 @@ final class FaultStatistics {
     private final Set<String> loggedIn = new HashSet<>();
     private Kind current = beforeFaults;
     /**
-     * The time at which each user last received output from a node. {@link #silence} is the longest gap between two
-     * outputs to one user since the current fault began.
+     * For each user, the time at which it last received anything from a node. It is used to compute {@link #silence},
+     * the longest time for which a user received nothing during the current fault.
      */
     private final Map<String, Long> answered = new HashMap<>();
 

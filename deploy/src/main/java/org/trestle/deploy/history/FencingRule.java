@@ -32,7 +32,7 @@ final class FencingRule extends HistoryRule {
         stalls.accept(event);
         switch (event.type()) {
             case BEGINS -> {
-                sent.clear(); // Messages sent before the fault were sent while the lease was valid.
+                sent.clear(); // Messages sent before the fault cannot violate the rule, so forget them.
                 if (event.arguments().size() > 1) {
                     isolated.put(event.node(), event);
                 }
@@ -55,8 +55,8 @@ final class FencingRule extends HistoryRule {
     @Override
     void end() {
         for (Late each : late) {
-            // Allow for pauses of the test host. After a pause, the node may read its last heartbeat late, which
-            // extends its lease.
+            // Report a violation only if a pause of the test host cannot explain the late stanza. A paused node may
+            // read its last heartbeat late, and its lease then legitimately ends later.
             if (stalls.isAfter(each.sentMicros, limit(each.cut))) {
                 reportViolation(
                         each.answer.node() + " served " + each.answer.actor() + " a stanza that was sent "

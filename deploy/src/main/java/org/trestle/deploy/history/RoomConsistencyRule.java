@@ -26,8 +26,9 @@ final class RoomConsistencyRule extends HistoryRule {
         private HistoryEvent last;
 
         /**
-         * The position of the last room message that this client must receive, or 0 while the client is in the room.
-         * When the client asks to leave, this is set to the newest message that any occupant has received.
+         * The position, in the room's message order, of the last message that this client must receive. It is 0 while
+         * the client stays in the room. When the client asks to leave, it is set to the position of the newest message
+         * that any occupant has received so far.
          */
         private long owedThrough;
 
@@ -40,7 +41,10 @@ final class RoomConsistencyRule extends HistoryRule {
 
     private record OccupantKey(String client, String room) {}
 
-    /** For each room and message position, the first delivery of that message. */
+    /**
+     * The event in which each room message was first delivered to any occupant. The keys are the room and the message's
+     * position in the room's order.
+     */
     private final Map<String, TreeMap<Long, HistoryEvent>> firstDeliveries = new HashMap<>();
 
     private final Map<OccupantKey, Presence> present = new LinkedHashMap<>();
@@ -48,8 +52,8 @@ final class RoomConsistencyRule extends HistoryRule {
     private final List<HistoryEvent> events = new ArrayList<>();
 
     /**
-     * Maps each stanza ID to its position in the archive order, which is the history line on which an archive query
-     * first returned it.
+     * Maps the stanza ID of each archived room message to a number that sorts in archive order. The number is the line
+     * of the history file on which an archive query first returned the message.
      */
     private final Map<String, Long> archivePositions = new HashMap<>();
 
@@ -58,8 +62,9 @@ final class RoomConsistencyRule extends HistoryRule {
     }
 
     /**
-     * Returns the position of a room message in the room's order, or 0 if it is unknown. The position comes from the
-     * archive. If the room has no archive, the stanza ID is a Raft log index and serves as the position.
+     * Returns a number that sorts a room message in the room's order, or 0 if the order is unknown. In a room without
+     * an archive, the stanza ID is a Raft log index, and that index is used. Otherwise the number reflects the
+     * message's position in the archive.
      */
     private long position(HistoryEvent event) {
         String id = event.argument(3);

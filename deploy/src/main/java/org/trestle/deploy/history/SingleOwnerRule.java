@@ -10,10 +10,10 @@ import org.jspecify.annotations.Nullable;
  * Checks that two sessions never own one full JID at the same time. Clients that share a JID are called {@code NAME.1},
  * {@code NAME.2} and so on.
  *
- * <p>The rule relies only on causal order, so delays cannot cause a false violation. A session has certainly begun once
- * its client receives the bind result. An answered request shows that the session was alive when the request was sent,
- * with one exception: a replaced session may still answer requests that are already in its socket. The rule therefore
- * accepts an answer as proof only if the client then sends a second request, and that request is answered too.
+ * <p>The rule reports a violation only if two sessions provably overlap, so delays cannot cause a false report. A
+ * session has provably begun once its client has received the bind result. It was provably alive when its client sent a
+ * request if the server answered both that request and a second one, sent after the first answer. One answer is not
+ * enough, because a replaced session may still answer the requests that are already in its socket.
  */
 final class SingleOwnerRule extends HistoryRule {
     private static final int MAX_SESSIONS_PER_JID = 8;

@@ -1,15 +1,16 @@
 package org.trestle.turn.credentials;
 
 /**
- * The revocation of a user's time-limited credentials. It must distinguish credentials issued before the revocation
- * from those issued after it. The expiry cannot do that, because any holder of a shared key can choose any expiry.
- * Credentials count as newer if the username contains this revocation's generation number, or if the password was
- * derived from a newer key.
+ * The revocation of a user's time-limited TURN credentials. Credentials issued before the revocation are refused, and
+ * those issued after it are accepted.
+ *
+ * <p>Credentials count as issued afterwards if their username contains this revocation's generation number, or if their
+ * password was derived from a newer shared key. The expiry in the username cannot serve this purpose, because any
+ * holder of a shared key can choose any expiry.
  *
  * @param generation the number included in the usernames that are issued for this user after the revocation; unique
  *     among all revocations
- * @param upToEpoch the epoch (sequence number) of the newest shared key at the time of the revocation; usernames of
- *     earlier generations are refused if their password was derived from this key or an older one
+ * @param upToEpoch the epoch (sequence number) of the newest shared key at the time of the revocation
  */
 public record Revocation(long generation, int upToEpoch) {
     public Revocation {

@@ -71,7 +71,7 @@ public final class SnapshotCredentialLookup implements RelayCredentials {
     }
 
     @Override
-    @SuppressWarnings("ReferenceEquality") // a changed snapshot is always a new object
+    @SuppressWarnings("ReferenceEquality") // Comparing by identity suffices: snapshots are immutable.
     public LookupResult byHash(byte[] userHash) {
         CredentialSnapshot now = snapshot.get();
         UserHashIndex known = hashes;

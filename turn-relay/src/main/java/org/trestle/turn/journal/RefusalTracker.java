@@ -49,8 +49,10 @@ public final class RefusalTracker<C> {
     private record Source<C>(C cause, String address) {}
 
     /**
-     * @param user the user's name; empty for the shared entry that counts refusals without a username and those of
-     *     users beyond the per-address limit
+     * Identifies a group of refusals that are counted together: those with the same cause, client address and user.
+     *
+     * @param user the user's name. It is empty if the request had no username, or if too many users are already tracked
+     *     for this address and cause.
      */
     private record Key<C>(Source<C> source, String user) {}
 

@@ -28,7 +28,7 @@ final class AcceptFailureHandler extends ChannelInboundHandlerAdapter {
     }
 
     @Override
-    @SuppressWarnings("deprecation") // netty still reports inbound errors through this method
+    @SuppressWarnings("deprecation") // Netty still reports inbound errors through this deprecated method.
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
         if (!(cause instanceof IOException)) {
             context.fireExceptionCaught(cause);

@@ -28,7 +28,7 @@ final class ClientTransportMap<L> {
     }
 
     @Nullable
-    @SuppressWarnings("unchecked") // the cast is safe because put() stores only values of type L
+    @SuppressWarnings("unchecked") // The cast is safe because put() stores only values of type L.
     L get(long wantedHigh, long wantedLow, int wantedPort) {
         return (L) legs[slot(wantedHigh, wantedLow, wantedPort)];
     }
@@ -69,7 +69,7 @@ final class ClientTransportMap<L> {
         legs[hole] = null;
     }
 
-    @SuppressWarnings("unchecked") // the cast is safe because put() stores only values of type L
+    @SuppressWarnings("unchecked") // The cast is safe because put() stores only values of type L.
     void forEach(Consumer<L> reader) {
         for (Object leg : legs.clone()) {
             if (leg != null) {
@@ -94,7 +94,7 @@ final class ClientTransportMap<L> {
         return (int) (mixed >>> 32) & legs.length - 1;
     }
 
-    @SuppressWarnings("unchecked") // the cast is safe because put() stores only values of type L
+    @SuppressWarnings("unchecked") // The cast is safe because put() stores only values of type L.
     private void grow() {
         long[] oldHigh = high;
         long[] oldLow = low;

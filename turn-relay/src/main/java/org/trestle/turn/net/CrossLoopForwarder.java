@@ -13,16 +13,16 @@ import org.trestle.turn.relay.Transport;
 import org.trestle.turn.relay.TurnClientTransport;
 
 /**
- * Forwards a client's messages to the {@code Relay} instance of another event loop. On the target loop, a proxy object
- * stands in for the client's connection ({@link TurnClientTransport}) and sends replies through that connection. As long as the
- * proxy has an allocation, all later messages from the client are forwarded too.
+ * Forwards a client's messages from the event loop that receives them to the {@code Relay} of another event loop. On
+ * the target loop, a proxy object represents the client and passes replies back to the client's real connection. If the
+ * client gets an allocation on the target loop, all its later messages are forwarded there until the allocation ends.
  */
 final class CrossLoopForwarder implements CrossLoopRequestForwarder {
 
     /**
-     * The client proxies that have an allocation, by the client's five-tuple. Until the client's own event loop learns
-     * of the allocation, it creates a new proxy for each datagram that it forwards. The target loop uses this map to
-     * find the proxy that has the allocation.
+     * The proxy objects of the forwarded clients that have an allocation, by five-tuple. The receiving event loop
+     * learns of a new allocation with a delay, and meanwhile creates another proxy for each datagram that it forwards.
+     * The target loop uses this map to find the original proxy, which owns the allocation.
      */
     private final Map<FiveTuple, ProxyLeg> retainedProxies = new ConcurrentHashMap<>();
 
@@ -50,7 +50,10 @@ final class CrossLoopForwarder implements CrossLoopRequestForwarder {
         /** Returns the event loop that owns the connection. */
         Executor eventLoop();
 
-        /** Forwards later messages to {@code target}, or stops forwarding if it is null. */
+        /**
+         * Forwards this client's later messages to {@code target}, the client's proxy object on another event loop.
+         * Null stops the forwarding.
+         */
         void setForwardTarget(@Nullable ProxyLeg target);
     }
 
@@ -70,8 +73,9 @@ final class CrossLoopForwarder implements CrossLoopRequestForwarder {
         }
 
         /**
-         * Passes a message from the client to the target event loop, or drops it if that loop's queue is full. The
-         * message must not point into shared receive memory, because another thread reads it later.
+         * Passes a client's message to the event loop that handles this client, or drops the message if that loop's
+         * queue is full. The message must be a copy rather than a view of the reused receive buffer, because another
+         * thread reads it later.
          */
         void forward(ByteBuf message) {
             if (!targetLoop.tryReserveForwardSlot()) {
@@ -85,9 +89,9 @@ final class CrossLoopForwarder implements CrossLoopRequestForwarder {
         }
 
         /**
-         * Returns the proxy object that already has this client's allocation, or this proxy if there is none. A client
-         * can have two proxies: its own event loop creates a second one if a retransmitted request arrives before that
-         * loop has learned of the allocation.
+         * Returns the proxy object that owns this client's allocation, or this proxy if the client has no allocation. A
+         * retransmitted request can create a second proxy for the same client. That happens if it arrives before the
+         * receiving event loop has learned of the allocation.
          */
         private ProxyLeg current() {
             ProxyLeg known = legs.get(fiveTuple());

@@ -73,8 +73,8 @@ public final class DatagramBatcher {
     }
 
     /**
-     * Returns the message headers for batched receive calls. Header {@code i} points to slot {@code i} of the packet
-     * memory.
+     * Returns the message headers for batched receive calls. Header {@code i} points to slot {@code i} of this event
+     * loop's {@link DatagramReceiveBuffer}.
      */
     DatagramHeaders in() {
         return in;
@@ -88,7 +88,10 @@ public final class DatagramBatcher {
         return outbox;
     }
 
-    /** Schedules a flush for a socket that has queued its first datagram. */
+    /**
+     * Schedules {@code socket} to be flushed at the end of the event loop iteration. Called when its send queue becomes
+     * non-empty.
+     */
     void dirty(UdpSocket socket) {
         if (dirtyCount == dirty.length) {
             dirty = Arrays.copyOf(dirty, 2 * dirtyCount);
@@ -128,8 +131,9 @@ public final class DatagramBatcher {
     }
 
     /**
-     * Ensures that {@code slots} slots of the packet memory are free, and sends the queued datagrams first if
-     * necessary. Must not be called while a received datagram is being processed, because its memory may be reused.
+     * Ensures that this event loop's {@link DatagramReceiveBuffer} has at least {@code slots} free slots. If it has
+     * fewer, this method sends all queued datagrams, which frees the whole buffer. Must not be called while a received
+     * datagram is being processed, because that datagram could be overwritten.
      */
     void reserve(int slots) {
         if (memory.free() < slots) {
@@ -141,8 +145,9 @@ public final class DatagramBatcher {
     }
 
     /**
-     * Allocates {@code bytes}, at most {@link DatagramReceiveBuffer#SLOT_BYTES}, which remain valid until the end of the loop
-     * iteration. Must not be called while a received datagram is being processed.
+     * Allocates space in this event loop's {@link DatagramReceiveBuffer} and returns its offset. {@code bytes} must not
+     * exceed {@link DatagramReceiveBuffer#SLOT_BYTES}. The space is valid until the end of the loop iteration. Must not
+     * be called while a received datagram is being processed, because that datagram could be overwritten.
      */
     int allocate(int bytes) {
         if (!memory.fits(bytes)) {
@@ -249,8 +254,8 @@ public final class DatagramBatcher {
         int entry = firstEntry[message];
         socket.runs().refused(error, outbox.length[entry]);
         for (int i = 0; i < entries[message]; i++) {
-            // Send each datagram with a separate message header and iovec. The batch's iovec table must not be
-            // overwritten, because its remaining messages still use it.
+            // Resend each datagram on its own, through a spare message header and iovec. The iovec table of the failed
+            // batch cannot be reused for this, because the unsent messages of that batch still refer to it.
             single(socket, entry);
             entry = outbox.next[entry];
         }

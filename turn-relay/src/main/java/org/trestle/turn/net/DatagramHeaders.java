@@ -54,7 +54,7 @@ final class DatagramHeaders {
         }
     }
 
-    /** Returns the array in the form that the system calls expect. */
+    /** Returns the message headers as the array that netty's native recvmmsg and sendmmsg methods expect. */
     Object array() {
         return packets;
     }
@@ -108,7 +108,10 @@ final class DatagramHeaders {
         }
     }
 
-    /** Returns the size of the coalesced datagrams, or 0 for a single datagram. */
+    /**
+     * Returns the size of the individual datagrams that the kernel coalesced into message {@code index} (UDP_GRO), or 0
+     * if the message is a single datagram.
+     */
     int segment(int index) {
         try {
             return (int) SEGMENT.invokeExact(packets[index]);

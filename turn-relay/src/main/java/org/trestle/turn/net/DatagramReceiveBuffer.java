@@ -17,7 +17,10 @@ final class DatagramReceiveBuffer {
     /** The number of datagrams that can be held between two flushes. */
     static final int SLOTS = 128;
 
-    /** The bytes before each datagram, enough for the header of a Data indication. */
+    /**
+     * The number of bytes kept free in front of each received datagram, so that the header of a TURN Data indication
+     * can be added without copying.
+     */
     static final int HEADROOM = 64;
 
     /** The maximum size of a datagram, a run of coalesced datagrams, or a stream frame. */
@@ -86,7 +89,10 @@ final class DatagramReceiveBuffer {
         return streamEnd - streamAt >= size;
     }
 
-    /** Allocates room for stream data. Starts a new slot if necessary, in which case one must be free. */
+    /**
+     * Allocates {@code size} bytes for TCP or TLS input and returns their offset. If they do not fit into the current
+     * slot of this buffer, the next slot is used. The caller must ensure that a free slot exists in that case.
+     */
     int allocate(int size) {
         if (!fits(size)) {
             streamAt = slot(used++);

@@ -44,9 +44,10 @@ final class DatagramSendQueue {
     }
 
     /**
-     * Adds a datagram and returns its entry number.
+     * Queues the datagram at memory address {@code at}, and returns its index in the queue.
      *
-     * @param buffer the buffer to release after sending; null if the memory remains valid until the flush anyway
+     * @param buffer the buffer that owns the memory and is released after sending; null if the memory stays valid until
+     *     the next flush without being retained
      */
     int add(long at, int bytes, @Nullable ByteBuf buffer, long toHigh, long toLow, int toPort) {
         int entry = count++;
@@ -66,9 +67,9 @@ final class DatagramSendQueue {
     }
 
     /**
-     * Writes a destination in the form that the native calls expect and returns its length, which is always 16 bytes.
-     * For an IPv4 socket, the native calls read the last four bytes of the IPv4-mapped form; writing four bytes at the
-     * front would send everything to 0.0.0.0.
+     * Writes the destination IP address of a queued datagram to {@code into}, and returns its length. The length is
+     * always 16 bytes, with IPv4 addresses in IPv4-mapped form. Netty's native code reads an IPv4 address from the last
+     * four bytes, so a four-byte address at the front would be read as 0.0.0.0.
      */
     int destination(int entry, byte[] into) {
         long highHalf = high[entry];

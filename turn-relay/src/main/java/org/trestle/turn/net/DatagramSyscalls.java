@@ -91,7 +91,10 @@ final class DatagramSyscalls {
         return e instanceof RuntimeException runtime ? runtime : new IllegalStateException(e);
     }
 
-    /** The netty internals in use: three native methods and the class of the messages that they read and write. */
+    /**
+     * Handles to the private parts of netty that this class uses: the native methods for recvmmsg, recvmsg and
+     * sendmmsg, and the class that represents their message headers.
+     */
     record Natives(
             MethodHandles.Lookup packetLookup,
             Class<?> packet,

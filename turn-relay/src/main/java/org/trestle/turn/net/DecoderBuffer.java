@@ -13,16 +13,18 @@ public final class DecoderBuffer implements ByteToMessageDecoder.Cumulator {
     private final BooleanSupplier reading;
 
     /**
-     * The decoder's latest buffer. It is retained until the end of the current read, so that it is not recycled before
-     * it has been measured.
+     * The buffer in which the decoder is collecting input during the current socket read, or null. This class holds a
+     * reference to it until the read ends, so that netty does not recycle the buffer before its size has been measured.
      */
     private @Nullable ByteBuf latest;
 
     private int bytes;
 
     /**
-     * @param reading tells whether the channel is in the middle of a read. If so, the caller must call {@link #bytes}
-     *     when that read ends.
+     * Creates a tracker for the input buffer of {@code decoder}.
+     *
+     * @param reading returns whether a socket read is in progress on the channel. After each such read, the caller must
+     *     call {@link #bytes}.
      */
     public DecoderBuffer(ByteToMessageDecoder decoder, BooleanSupplier reading) {
         this.decoder = decoder;

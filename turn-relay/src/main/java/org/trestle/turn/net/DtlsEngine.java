@@ -23,7 +23,10 @@ final class DtlsEngine {
 
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);
 
-    /** The maximum number of records in a handshake flight, and of engine steps that produce no record. */
+    /**
+     * The iteration limit for the loops that call the SSLEngine to process a datagram or to produce a handshake flight.
+     * It keeps those loops from running forever.
+     */
     private static final int MAX_STEPS = 64;
 
     private final SSLEngine engine;
@@ -55,8 +58,8 @@ final class DtlsEngine {
     }
 
     /**
-     * Limits the packet size so that handshake datagrams fit the MTU of every path. Call this after the first
-     * ClientHello, and before the second one, which carries the cookie.
+     * Limits the size of handshake datagrams, so that they fit the MTU of any network path. Call this between the
+     * client's first ClientHello and the second one, which carries the cookie.
      */
     void useHandshakePacketSize() {
         packetSize(HANDSHAKE_DATAGRAM_BYTES);

@@ -12,8 +12,9 @@ import org.trestle.turn.relay.Transport;
 import org.trestle.turn.stun.TransportAddress;
 
 /**
- * Serves DTLS (RFC 7350) on one event loop's socket of a UDP port. No state is kept for a client until it has returned
- * a cookie: a temporary engine answers the first message, and another temporary engine verifies the returned cookie.
+ * Serves the DTLS clients (RFC 7350) of one UDP port on one event loop. It keeps no state for a client until the client
+ * has proved its address by returning a handshake cookie. The cookie is issued by one temporary DTLS engine and
+ * verified by another.
  */
 final class DtlsListener implements UdpSocket.Receiver {
 

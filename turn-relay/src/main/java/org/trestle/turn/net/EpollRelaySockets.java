@@ -149,7 +149,7 @@ final class EpollRelaySockets implements RelaySockets {
      */
     static final class CloseOnErrorHandler extends ChannelInboundHandlerAdapter {
         @Override
-        @SuppressWarnings("deprecation") // netty still reports inbound errors through this method
+        @SuppressWarnings("deprecation") // Netty still reports inbound errors through this deprecated method.
         public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
             RelayLoop.failed(ctx.channel(), cause);
         }

@@ -27,8 +27,9 @@ final class IcmpErrorQueue {
     private static final int ORIGIN_ICMP = 2;
     private static final int ORIGIN_ICMP6 = 3;
 
-    // One block of memory holds a struct msghdr, a sockaddr, the control messages, a struct iovec and its data.
-    // The following constants are the byte offsets and sizes of those parts. NAME is the offset of the sockaddr.
+    // The following constants describe the layout of the native memory block that is passed to recvmsg. The block holds
+    // a struct msghdr, then a sockaddr (at offset NAME), the control messages (CONTROL), a struct iovec (IOVEC) and the
+    // data buffer (DATA).
     private static final int NAME = 64;
     private static final int NAME_BYTES = 28;
     private static final int CONTROL = 96;
@@ -93,7 +94,7 @@ final class IcmpErrorQueue {
         return false;
     }
 
-    /** Returns whether this host supports the call. The first invocation may take 100 ms. */
+    /** Returns whether the kernel's ICMP error queue can be read on this host. The first call may take 100 ms. */
     static boolean available() {
         return AVAILABLE;
     }

@@ -72,8 +72,9 @@ final class IcmpErrorReader {
             paused = !on;
             seen = 0;
         } catch (IOException e) {
-            // Treat the error queue as disabled. This failure is unexpected, because the kernel accepted the same
-            // option when the socket was opened. At worst, clients receive no further ICMP errors.
+            // The socket option could not be changed, so treat the ICMP error queue as disabled. This should not
+            // happen, because the kernel accepted the same option when the socket was opened. At worst, clients receive
+            // no further ICMP errors.
             paused = true;
         }
     }

@@ -3,7 +3,7 @@ package org.trestle.turn.net;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /** The socket counters of one event loop. Only that loop writes them; any thread may read them. */
-@SuppressWarnings("EnumOrdinal") // the ordinal is an array index that never leaves this process
+@SuppressWarnings("EnumOrdinal") // Ordinals serve only as array indexes and are never stored or sent.
 public final class NetCounters {
 
     /** The available counters. */
@@ -54,8 +54,8 @@ public final class NetCounters {
          */
         DISPLACED,
         /**
-         * Connections closed because their buffers were too large, alone or together with others
-         * ({@link NetLimits#bufferBytes()}).
+         * Connections closed because they buffered too much data. Either one connection exceeded its own limit, or all
+         * connections together exceeded {@link NetLimits#bufferBytes()}.
          */
         SHED
     }

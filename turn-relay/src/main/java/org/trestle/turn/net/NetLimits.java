@@ -4,19 +4,22 @@ package org.trestle.turn.net;
  * Limits on the resources that a hostile or broken client can use. Each limit has a counter in {@link NetCounters}.
  * Defaults are in parentheses.
  *
- * @param maxConnections client connections over TCP, TLS and DTLS on all event loops together (20,000)
- * @param maxConnectionsPerAddress connections from one IPv4 address or IPv6 /64 network (200); behind a proxy, the
- *     address in the PROXY header counts
+ * @param maxConnections the maximum number of client connections over TCP, TLS and DTLS on all event loops together
+ *     (20,000)
+ * @param maxConnectionsPerAddress the maximum number of connections from one IPv4 address or IPv6 /64 network (200);
+ *     behind a proxy, the address in the PROXY header counts
  * @param handshakeSeconds the timeout for the TLS or DTLS handshake (10)
  * @param unauthenticatedSeconds how long a connection may exist without an allocation (30)
- * @param unauthenticatedFrameBytes the size of one message on a connection without an allocation (4,096)
- * @param writeBufferBytes the bytes queued for a slow client, beyond which messages to it are dropped (262,144)
- * @param maxDtlsHandshakes concurrent DTLS handshakes on one event loop (256)
- * @param dtlsHellosPerSecond DTLS ClientHello messages that one event loop processes per second, at most a quarter of
- *     them from one network (2,000)
- * @param maxUnauthenticated the number of newer connections, on all event loops together, after which a connection that
- *     still has no allocation is closed; DTLS has a quarter of this, because its state is larger
- * @param bufferBytes the unread output and incomplete input that all TCP and TLS connections may hold together
+ * @param unauthenticatedFrameBytes the maximum size of a message on a connection without an allocation (4,096)
+ * @param writeBufferBytes the maximum output queued for a slow client; further messages to it are dropped (262,144)
+ * @param maxDtlsHandshakes the maximum number of concurrent DTLS handshakes on one event loop (256)
+ * @param dtlsHellosPerSecond the number of DTLS ClientHello messages that one event loop processes per second (2,000);
+ *     one network may use a quarter of this rate
+ * @param maxUnauthenticated bounds the connections that have no allocation. Such a connection is closed once all event
+ *     loops together have accepted this many newer ones. DTLS uses a quarter of this number, because a DTLS connection
+ *     needs more memory.
+ * @param bufferBytes the maximum memory for the queued output and incomplete input of all TCP and TLS connections
+ *     together
  */
 public record NetLimits(
         int maxConnections,

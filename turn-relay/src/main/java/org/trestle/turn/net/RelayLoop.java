@@ -123,7 +123,10 @@ final class RelayLoop {
         tls = current;
     }
 
-    /** Opens this loop's socket on a shared UDP port and returns the bound address. */
+    /**
+     * Opens this event loop's socket on a UDP port and returns the bound address. All event loops listen on the same
+     * port (SO_REUSEPORT).
+     */
     InetSocketAddress listenUdp(InetSocketAddress address) throws IOException {
         UdpClientListener clients = new UdpClientListener(
                 datagrams,
@@ -136,7 +139,10 @@ final class RelayLoop {
         return clients.localAddress();
     }
 
-    /** Opens this loop's socket on a shared TCP port and returns the bound address. */
+    /**
+     * Opens this event loop's socket on a TCP port and returns the bound address. All event loops listen on the same
+     * port (SO_REUSEPORT).
+     */
     InetSocketAddress listenTcp(InetSocketAddress address) throws IOException {
         boolean ipv6 = address.getAddress() instanceof Inet6Address;
         EpollServerSocketChannel channel =
@@ -267,8 +273,8 @@ final class RelayLoop {
     }
 
     /**
-     * Starts the timeout for creating an allocation, after a DTLS client has completed its handshake or lost its
-     * allocation.
+     * Starts the timeout within which a DTLS client must create an allocation. Called when the client completes its
+     * handshake, and again when its allocation ends.
      */
     void established(DtlsClientTransport leg) {
         dtlsHandshakes.stop(leg);
@@ -284,8 +290,8 @@ final class RelayLoop {
     }
 
     /**
-     * Charges the connection to the client address from its PROXY header instead of the proxy's address, for the
-     * per-address limit. Returns false if the client address has too many connections.
+     * Moves a proxied connection from the per-address connection count of the proxy ({@code from}) to that of the real
+     * client ({@code to}), as named in the PROXY header. Returns false if the client already has too many connections.
      */
     boolean moved(Channel channel, TransportAddress from, TransportAddress to) {
         if (!connections.move(from, to)) {

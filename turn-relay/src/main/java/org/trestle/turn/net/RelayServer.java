@@ -43,11 +43,11 @@ public final class RelayServer {
     @FunctionalInterface
     public interface DependencyFactory {
         /**
-         * Creates the dependencies.
+         * Creates the dependencies of the {@link Relay} that runs on one event loop.
          *
          * @param loop the index of the event loop, starting at 0
-         * @param sockets the peer-facing sockets, for {@link Relay.Dependencies#sockets()}
-         * @param neighbours the value for {@link Relay.Dependencies#neighbours()}
+         * @param sockets creates that loop's peer-facing sockets
+         * @param neighbours forwards requests to the relays of the other event loops
          */
         Relay.Dependencies of(
                 int loop, RelaySockets sockets, CrossLoopRequestForwarder neighbours, IoEventLoop executor);

@@ -11,7 +11,10 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
  */
 final class SpliceHandler extends ChannelInboundHandlerAdapter {
 
-    /** The event that notifies the client's pipeline that its bytes are no longer TURN messages. */
+    /**
+     * The pipeline event that is fired on a client's connection when it has been spliced to a peer's connection (RFC
+     * 6062). From then on, the connection carries raw data instead of TURN messages.
+     */
     static final Object JOINED = new Object();
 
     private final Channel other;
@@ -67,7 +70,7 @@ final class SpliceHandler extends ChannelInboundHandlerAdapter {
     }
 
     @Override
-    @SuppressWarnings("deprecation") // netty still reports inbound errors through this method
+    @SuppressWarnings("deprecation") // Netty still reports inbound errors through this deprecated method.
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         RelayLoop.failed(ctx.channel(), cause);
     }

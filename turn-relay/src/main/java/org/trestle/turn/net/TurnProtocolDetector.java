@@ -28,8 +28,11 @@ final class TurnProtocolDetector extends ByteToMessageDecoder {
     private TransportAddress server;
 
     /**
-     * @param proxied whether a PROXY header comes first
-     * @param encrypted whether TLS has already been terminated
+     * Creates the detector for one new connection.
+     *
+     * @param proxied whether the connection must begin with a PROXY protocol header
+     * @param encrypted whether the connection's TLS has already been terminated, so that this handler sees decrypted
+     *     bytes
      */
     TurnProtocolDetector(
             RelayLoop loop, TransportAddress client, TransportAddress server, boolean proxied, boolean encrypted) {
@@ -148,7 +151,7 @@ final class TurnProtocolDetector extends ByteToMessageDecoder {
     }
 
     @Override
-    @SuppressWarnings("deprecation") // netty still reports inbound errors through this method
+    @SuppressWarnings("deprecation") // Netty still reports inbound errors through this deprecated method.
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         RelayLoop.failed(ctx.channel(), cause);
     }

@@ -54,8 +54,9 @@ final class TurnStreamDecoder extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Copies the buffered partial message, followed by as much of {@code in} as fits, into one slot of the packet
-     * memory. It then processes the complete messages there and buffers the trailing partial one.
+     * Decodes one chunk of the TCP input. It copies any partial message left from the previous chunk, followed by as
+     * much of {@code in} as fits, into the event loop's {@link DatagramReceiveBuffer}. It passes the complete messages
+     * to the relay, and keeps a trailing partial message for the next chunk.
      */
     private void decodeChunk(ChannelHandlerContext ctx, ByteBuf in) {
         int held = remainder == null ? 0 : remainder.readableBytes();
@@ -106,7 +107,10 @@ final class TurnStreamDecoder extends ChannelInboundHandlerAdapter {
         return at;
     }
 
-    /** Forwards the bytes that followed the ConnectionBind request, which are already meant for the peer. */
+    /**
+     * Passes the bytes that arrived after a successful ConnectionBind request (RFC 6062) to the next handler,
+     * undecoded. They are application data for the peer, not TURN messages.
+     */
     private int splicedRest(ChannelHandlerContext ctx, ByteBuf view, int at, int end) {
         if (at < end) {
             ctx.fireChannelRead(ctx.alloc().directBuffer(end - at).writeBytes(view, at, end - at));
@@ -150,7 +154,7 @@ final class TurnStreamDecoder extends ChannelInboundHandlerAdapter {
     }
 
     @Override
-    @SuppressWarnings("deprecation") // netty still reports inbound errors through this method
+    @SuppressWarnings("deprecation") // Netty still reports inbound errors through this deprecated method.
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         RelayLoop.failed(ctx.channel(), cause);
     }

@@ -34,15 +34,17 @@ public final class TurnTls {
     /**
      * The number of DTLS contexts, a power of two. Contexts are created on first use.
      *
-     * <p>Using many contexts limits the reuse of handshake cookies with spoofed addresses. A cookie is valid only in
-     * the context that issued it, and a secret hash of the client's address selects the context. A cookie therefore
-     * works for only one in this many addresses, and an attacker cannot predict which. To target a victim, the attacker
-     * must try a cookie from every context. That must cost more traffic than the victim then receives, which is a few
-     * kilobytes, retransmitted a few times.
+     * <p>Many contexts are used to prevent amplification attacks. A handshake cookie is valid only in the context that
+     * issued it, and a secret hash of the client's address selects the context. An attacker who spoofs a victim's
+     * address cannot predict the victim's context, and so must send a cookie from every context. The number is chosen
+     * so that this costs the attacker more traffic than the victim receives (a few kilobytes, retransmitted a few
+     * times).
      */
     static final int DTLS_CONTEXTS = 1_024;
 
-    /** The sizes of the session resumption caches of one DTLS context and of TLS. */
+    /**
+     * The number of sessions cached for resumption: in each DTLS context, and (the next constant) in the TLS context.
+     */
     private static final int DTLS_SESSIONS = 1;
 
     private static final int TLS_SESSIONS = 4_096;

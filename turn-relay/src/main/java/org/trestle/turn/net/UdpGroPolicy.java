@@ -37,7 +37,12 @@ final class UdpGroPolicy {
         return on;
     }
 
-    /** Records a batch that was read without coalescing. Returns true if coalescing should be enabled. */
+    /**
+     * Updates the statistics after a read without UDP_GRO, and returns whether UDP_GRO should now be enabled.
+     *
+     * @param count the number of datagrams that were read
+     * @param runsInBatch the number of sequences of consecutive datagrams from one sender among them
+     */
     boolean shouldEnable(int count, int runsInBatch) {
         seen += count;
         datagrams += count;

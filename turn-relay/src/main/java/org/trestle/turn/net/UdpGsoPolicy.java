@@ -41,9 +41,14 @@ final class UdpGsoPolicy {
         return maxSegmentBytes;
     }
 
-    /** Records that the kernel rejected a run of datagrams of {@code size} bytes. */
+    /**
+     * Records that the kernel rejected a segmented send (UDP_SEGMENT) of datagrams of {@code size} bytes. Depending on
+     * the error number, offload is suspended for that size and larger ones, or for all sizes.
+     */
     void refused(int error, int size) {
-        // Kernels before 6.14 return EINVAL both for an oversized datagram and for unsupported segmentation.
+        // Decide whether the datagrams were too large for the path. Kernels before 6.14 report that as EINVAL, the same
+        // error as for unsupported segmentation. EINVAL therefore counts as too large only if the size could exceed a
+        // path's MTU.
         boolean tooLong = error == DatagramSyscalls.EMSGSIZE
                 || (error == DatagramSyscalls.EINVAL && size > MIN_PATH_PAYLOAD_BYTES);
         if (tooLong) {

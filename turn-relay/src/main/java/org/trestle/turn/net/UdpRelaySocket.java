@@ -9,7 +9,7 @@ import org.trestle.turn.relay.RelaySocket;
 import org.trestle.turn.stun.TransportAddress;
 
 /** The UDP socket of a relayed transport address, which exchanges datagrams with peers. */
-@SuppressWarnings("ReferenceEquality") // the relay passes the same object for all packets to a peer
+@SuppressWarnings("ReferenceEquality") // The relay reuses one address object per peer, so identity suffices.
 final class UdpRelaySocket extends RelaySocket implements UdpSocket.Receiver {
 
     /** The size of the cache of converted peer addresses, a power of two. */

@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.turn.stun.TransportAddress;
 
 /** A UDP socket that receives and sends in batches. Must be called only on its event loop. */
-@SuppressWarnings("ReferenceEquality") // the shared receive buffer is recognized by identity
+@SuppressWarnings("ReferenceEquality") // The reused receive buffer is deliberately compared by identity.
 public final class UdpSocket implements EpollIoHandle {
 
     /** Receives the datagrams and errors of a socket. */

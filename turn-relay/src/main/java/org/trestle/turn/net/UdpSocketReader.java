@@ -14,12 +14,16 @@ final class UdpSocketReader {
     private static final int READS_PER_EVENT = 4;
 
     /**
-     * The maximum number of {@link DatagramReceiveBuffer} slots needed to split one coalesced read (UDP_GRO) into datagrams. The
-     * slots must hold up to 64 KiB of data, plus free space for a header in front of each datagram.
+     * The number of {@link DatagramReceiveBuffer} slots that one coalesced read (UDP_GRO) needs in the worst case. Such
+     * a read returns up to 64 KiB, and each of its datagrams is then copied so that it has room for a TURN header in
+     * front.
      */
     private static final int MAX_SPLIT_SLOTS = 6;
 
-    /** The writable bytes after a datagram, for padding it to a stream frame. */
+    /**
+     * The number of bytes kept free after each datagram, so that it can be padded in place when it is forwarded over
+     * TCP or TLS.
+     */
     private static final int PADDING = 8;
 
     private final DatagramBatcher loop;
@@ -33,8 +37,8 @@ final class UdpSocketReader {
     private int batch = 2;
 
     /**
-     * Whether coalescing is about to be disabled. Datagrams that are already coalesced must be read first, because the
-     * kernel reports segment sizes only while coalescing is enabled.
+     * True while the socket is being drained before UDP_GRO is turned off. Datagrams that the kernel has already
+     * coalesced must be read first, because it reports their individual sizes only while UDP_GRO is on.
      */
     private boolean disablingCoalescing;
 
@@ -58,7 +62,10 @@ final class UdpSocketReader {
         return coalescing.on();
     }
 
-    /** Reads a bounded number of pending datagrams. The next event reads the rest. */
+    /**
+     * Reads pending datagrams, with a limited number of system calls. Any datagrams that remain are read when epoll
+     * next reports the socket as readable.
+     */
     void read() {
         for (int i = 0; i < READS_PER_EVENT && socket.isOpen(); i++) {
             boolean runs = coalescing.on() || disablingCoalescing;
@@ -134,9 +141,9 @@ final class UdpSocketReader {
     }
 
     /**
-     * Discards the data that arrived between the last read and the disabling of coalescing; usually there is none. The
-     * kernel no longer reports segment sizes, so several coalesced datagrams would look like a single one. UDP permits
-     * losing datagrams, but not concatenating them.
+     * Discards any data that arrived just before UDP_GRO was turned off; usually there is none. The kernel may have
+     * coalesced several datagrams in that data, but no longer reports their sizes. They would be delivered as one
+     * concatenated datagram, which is worse for UDP than losing them.
      */
     private void dropAmbiguous(DatagramHeaders in, int slot) {
         for (int i = 0; i < DatagramBatcher.MAX_RECEIVE_BATCH; i++) {
@@ -168,8 +175,8 @@ final class UdpSocketReader {
             int size = Math.min(segment, length - from);
             int at = start + from;
             if (headroom && from > 0) {
-                // Each datagram needs free space in front of it for a TURN header. Here that space holds the previous
-                // datagram, so copy this datagram elsewhere.
+                // Copy the datagram to a free part of the receive buffer. It needs room in front of it for a TURN
+                // header, but in the coalesced data it directly follows the previous datagram.
                 if (copyOffset == 0 || copyOffset + size > end) {
                     int next = loop.memory().used();
                     loop.memory().markUsed(1);

@@ -26,7 +26,10 @@ final class EmbeddedIpv4 {
 
     private EmbeddedIpv4() {}
 
-    /** Returns the low 64 bits of the embedded address in IPv4-mapped form, or {@link #NONE}. */
+    /**
+     * Extracts the IPv4 address that is embedded in an IPv6 address, such as a NAT64, 6to4 or Teredo address. Returns
+     * the low 64 bits of its IPv4-mapped form, or {@link #NONE} if there is no embedded address.
+     */
     static long of(long high, long low) {
         if (TransportAddress.isIpv4(high, low)) {
             return NONE;

@@ -30,13 +30,14 @@ public final class PeerRules implements PeerPolicy {
     private final Supplier<? extends Collection<RelayedPorts>> relays;
 
     /**
-     * The configuration of the rules.
+     * The configuration of the rules that decide which peers TURN clients may reach.
      *
      * @param loopback whether loopback peers are allowed, except on the {@code listening} ports
-     * @param own this host's local and public addresses, until {@link #setHostAddresses} changes them
-     * @param relayed the local and public addresses of the relayed ports, until {@link #setRelayEndpoints} changes them
-     * @param listening the ports of this host's own services, until {@link #setRelayEndpoints} changes them
-     * @param held the ports of the range that the relay currently holds, and their use; any other port may belong to
+     * @param own this host's local and public addresses; {@link #setHostAddresses} can change them later
+     * @param relayed the local and public IP addresses of this relay's relayed ports; {@link #setRelayEndpoints} can
+     *     change them later
+     * @param listening the ports of this host's own services; {@link #setRelayEndpoints} can change them later
+     * @param held tells which ports of the relay port range the relay currently has open; any other port may belong to
      *     another process
      */
     public record Settings(
@@ -148,9 +149,8 @@ public final class PeerRules implements PeerPolicy {
     }
 
     /**
-     * Returns whether the address belongs to a relay of the cluster and the port is in that relay's port range. A port
-     * on which this host runs a service never qualifies, even on another relay, because all nodes run their services on
-     * the same ports.
+     * Returns whether the address and port lie in the relay port range of one of the cluster's relays. The ports of
+     * this host's own services are excluded for every relay, because all nodes run their services on the same ports.
      */
     private boolean isRelayed(long high, long low, int port) {
         return relays.get().stream().anyMatch(relay -> relay.isAt(high, low) && relay.has(port))

@@ -66,7 +66,10 @@ final class SpecialRanges {
         "8000::/1"
     };
 
-    /** The unspecified address and all IPv4-compatible ones (RFC 4291 2.5.5.1): ::a.b.c.d. */
+    /**
+     * The network of the IPv4-compatible IPv6 addresses, ::a.b.c.d (RFC 4291 2.5.5.1). It includes the unspecified
+     * address.
+     */
     private static final IpNetwork COMPATIBLE = new IpNetwork("::/96", 0, 0, 96);
 
     static final List<IpNetwork> ALL = all();

@@ -137,7 +137,10 @@ final class ProbeClient implements Closeable {
         return senderOf(data, millis) != null;
     }
 
-    /** Returns the peer from which this data arrives, or null if it does not arrive within the timeout. */
+    /**
+     * Waits for a Data indication that carries {@code data}, and returns the address of the peer that sent it. Returns
+     * null after {@code millis} milliseconds.
+     */
     @Nullable
     TransportAddress senderOf(byte[] data, int millis) throws ProbeFailedException {
         long until = System.nanoTime() + millis * 1_000_000L;

@@ -137,7 +137,10 @@ public final class RelayReachabilityProbe {
         return senders;
     }
 
-    /** Returns the addresses from which {@code peer} received a reply. */
+    /**
+     * Tests the outbound direction: each client sends {@code data} through its allocation to the socket {@code peer}.
+     * Returns the source addresses of the packets that arrived there.
+     */
     private static Set<TransportAddress> outbound(
             DatagramSocket peer, Map<ProbeClient, TransportAddress> senders, byte[] data)
             throws IOException, ProbeFailedException {

@@ -255,8 +255,8 @@ final class AllocateHandler {
     }
 
     /**
-     * Opens an even port and reserves the next one. The reservation counts against the quota like an allocation;
-     * otherwise one user could reserve all ports.
+     * Opens an even port for the allocation and reserves the next higher port (EVEN-PORT with the R bit). The
+     * reservation counts against the user's quota like an allocation, so that one user cannot reserve all ports.
      */
     private @Nullable RelayRefusal openPair(Allocation allocation, AddressFamily family) {
         String account = allocation.user().account();

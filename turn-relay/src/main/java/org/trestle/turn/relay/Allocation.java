@@ -19,7 +19,10 @@ public final class Allocation {
     private final long transactionLow;
 
     TurnClientTransport leg;
-    /** The time at which the last of its relayed addresses expires. */
+    /**
+     * The time at which the allocation expires. If it has both an IPv4 and an IPv6 relayed address, this is the later
+     * of their expiry times.
+     */
     long expiresAt;
 
     private long ipv4ExpiresAt;
@@ -105,7 +108,10 @@ public final class Allocation {
         return index >= 0 && expiresAt - now > 0;
     }
 
-    /** Renews the address of {@code family}, or all of them if it is null (RFC 8656 section 8.1). */
+    /**
+     * Sets the expiry time of the relayed address of {@code family} to {@code until}. If {@code family} is null, this
+     * applies to both the IPv4 and the IPv6 address (RFC 8656 section 8.1).
+     */
     void extend(@Nullable AddressFamily family, long until) {
         if (family != AddressFamily.IPV6) {
             ipv4ExpiresAt = until;

@@ -34,7 +34,10 @@ final class AllocationTable {
         this.tcpPeers = tcpPeers;
     }
 
-    /** Creates an allocation without sockets. {@link #open} registers it. */
+    /**
+     * Creates an allocation that has no sockets yet and is not in the table. The caller adds it to the table with
+     * {@link #open}.
+     */
     Allocation create(AuthenticatedRequest request) {
         long rate = dependencies.settings().bytesPerSecond();
         return new Allocation(

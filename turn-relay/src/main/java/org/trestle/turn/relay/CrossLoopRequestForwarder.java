@@ -10,11 +10,12 @@ import io.netty.buffer.ByteBuf;
 public interface CrossLoopRequestForwarder {
 
     /**
-     * Forwards {@code message}, which arrived on {@code leg}, to the relay of loop {@code index}. If that relay calls
-     * {@link TurnClientTransport#retained()}, later messages from the client must be forwarded too. The caller keeps ownership of
-     * the message.
+     * Forwards a client's message to the relay of the event loop with this index. If the client gets an allocation
+     * there ({@link TurnClientTransport#retained()}), the implementation must forward the client's later messages too.
+     * The caller keeps ownership of {@code message}.
      *
-     * @return whether that loop exists and will receive the message
+     * @param leg the connection on which the message arrived
+     * @return whether that event loop exists and will receive the message
      */
     boolean forward(int index, TurnClientTransport leg, ByteBuf message);
 

@@ -14,7 +14,10 @@ public enum DropReason {
     NO_PERMISSION,
     /** The policy denies the destination peer. */
     PEER_DENIED,
-    /** A peer's packet would exceed the maximum message length with the headers that the client needs. */
+    /**
+     * A packet from a peer is too large to forward: with the TURN headers added, it would exceed the maximum message
+     * length.
+     */
     TOO_LARGE,
     /** The packet exceeds the bandwidth limit of the allocation. */
     ALLOCATION_BANDWIDTH,
@@ -24,7 +27,10 @@ public enum DropReason {
     TOTAL_BANDWIDTH,
     /** An unauthenticated request exceeds the rate limit of its network. */
     CHALLENGE_RATE,
-    /** An unauthenticated request is so small that every response would be more than twice its size. */
+    /**
+     * An unauthenticated request is too small to answer. To prevent amplification attacks, a response may be at most
+     * twice as large as its request.
+     */
     TOO_SMALL_TO_ANSWER,
     /** The message is a response, or an indication that only servers send. */
     NOT_FOR_A_SERVER,

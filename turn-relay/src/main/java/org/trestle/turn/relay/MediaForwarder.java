@@ -24,7 +24,10 @@ final class MediaForwarder {
     private static final int SEND = StunMethod.SEND.type(StunClass.INDICATION);
     private static final int DATA = StunMethod.DATA.type(StunClass.INDICATION);
     private static final int ATTRIBUTE_HEADER = 4;
-    /** The largest payload that fits the 16-bit length field together with the largest header. */
+    /**
+     * The largest peer payload that can be forwarded to a client. Together with the attributes and padding of an IPv6
+     * Data indication, it must fit the 16-bit length field of a STUN message.
+     */
     private static final int MAX_PAYLOAD = 0xffff - 2 * ATTRIBUTE_HEADER - 20 - 3;
 
     private final RelayClock clock;
@@ -73,8 +76,8 @@ final class MediaForwarder {
         }
         long now = clock.nanos();
         ChannelBinding binding = allocation.channels.find(message.getUnsignedShort(start));
-        // The last condition covers an allocation with both IPv4 and IPv6 addresses that has released the channel's
-        // address family since the channel was bound.
+        // Drop the message unless the channel is bound and its socket still belongs to this allocation. An allocation
+        // with both IPv4 and IPv6 addresses may have released one of its sockets since the channel was bound.
         if (binding == null || !binding.isAlive(now) || binding.socket.allocation != allocation) {
             return DropReason.UNBOUND_CHANNEL;
         }

@@ -42,12 +42,11 @@ public final class NatBypassRoutes {
     }
 
     /**
-     * Translates a sender's private address to the public address that the client of {@code allocation} knows. Returns
-     * null if no translation applies. Only the IP part of the result is meaningful.
+     * Translates the source of a packet from a relay's private address to that relay's public address, which is the one
+     * that the client knows. Returns null if no translation applies. Only the IP part of the result is meaningful.
      *
-     * <p>A packet from a relay's address and port range may come from a media server on the same host instead. The
-     * address is therefore translated only if the client has a permission for the public address and no channel bound
-     * to the private one.
+     * <p>The sender could also be a media server that shares the relay's host and port range. The address is therefore
+     * translated only if the client has a permission for the public address and no channel bound to the private one.
      */
     @Nullable
     TransportAddress sourceFor(Allocation allocation, RelayPortUsage held, long high, long low, int port) {

@@ -12,9 +12,11 @@ public interface PeerPolicy {
     int ANY_PORT = -1;
 
     /**
-     * Returns the reason, for the log, why the peer must not be reached, or null if it may be. The address has the form
-     * used by {@link org.trestle.turn.stun.TransportAddress}. With {@link #ANY_PORT}, the result is null if at least
-     * one port of the address is allowed; such a permission does not open the denied ports.
+     * Checks whether clients may reach a peer. Returns null if they may, and otherwise the reason for the log. The
+     * address has the form used by {@link org.trestle.turn.stun.TransportAddress}.
+     *
+     * <p>With {@link #ANY_PORT}, the check passes if at least one port of the address is allowed. A permission for such
+     * an address still does not give access to its denied ports.
      *
      * @param tcp true if the peer is to be reached over TCP (RFC 6062), false for UDP
      */
@@ -25,7 +27,8 @@ public interface PeerPolicy {
     boolean dependsOnPort(long high, long low);
 
     /**
-     * Returns a change counter. While it is unchanged, an allowed port remains allowed and need not be checked again.
+     * Returns a number that changes whenever a previously allowed peer port may have become denied. Callers can cache a
+     * successful check for as long as the number stays the same.
      */
     long version();
 }

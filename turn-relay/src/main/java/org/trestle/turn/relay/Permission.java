@@ -11,16 +11,22 @@ final class Permission {
 
     final long high;
     final long low;
-    /** Whether the policy denies some ports of this address. */
+    /**
+     * Whether the {@link PeerPolicy} denies some ports of this peer address, so that the port of each packet must be
+     * checked.
+     */
     final boolean dependsOnPort;
 
     /**
-     * The number of channel bindings that refer to this permission. While it is positive, the permission stays in its
-     * table even after it has expired, so that a renewal updates the object that the bindings refer to.
+     * The number of channel bindings that refer to this permission. An expired permission is not removed while this
+     * number is positive. If the client renews the permission, the bindings then still refer to the current object.
      */
     int channels;
 
-    /** Whether a packet from this peer has been reported to the event listener since the last refresh. */
+    /**
+     * Whether {@link RelayEventListener#receivedFromPeer} has been called for this peer since the permission was last
+     * refreshed. Only the first packet after each refresh is reported.
+     */
     boolean isTrafficReported;
 
     long expiresAt;

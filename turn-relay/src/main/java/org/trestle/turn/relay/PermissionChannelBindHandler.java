@@ -90,8 +90,9 @@ final class PermissionChannelBindHandler {
     }
 
     /**
-     * Returns the reason why {@code allocation} may not reach this peer. Returns null if it may, in which case
-     * {@link #peer} holds the address.
+     * Parses the peer address at offset {@code at} of the message, and checks whether {@code allocation} may reach that
+     * peer. Returns the reason for a refusal, or null on success. After a success, {@link #peer} holds the parsed
+     * address.
      */
     @Nullable
     RelayRefusal checkPeer(Allocation allocation, StunMessage message, int at, int port) {

@@ -101,7 +101,10 @@ public final class PortPool implements RelayPortUsage {
         return acquire(use(family, false), 1, port -> (port & 1) == 0, bound);
     }
 
-    /** Acquires a free even port and the next port. {@code bound} is called with the even port and must bind both. */
+    /**
+     * Finds two consecutive free UDP ports, of which the first is even, and marks both as in use. {@code bound} is
+     * called with a candidate even port; it must try to bind both ports and return whether it succeeded.
+     */
     public int acquirePair(AddressFamily family, IntPredicate bound) {
         return acquire(use(family, false), 2, port -> (port & 1) == 0, bound);
     }

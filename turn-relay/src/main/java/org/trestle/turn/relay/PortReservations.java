@@ -29,7 +29,7 @@ final class PortReservations {
     private record Reservation(
             RelaySocket socket, AddressFamily family, String owner, TransportAddress clientAddress, long expiresAt) {}
 
-    /** A socket that was reserved. */
+    /** A previously reserved socket that an Allocate request has claimed with its RESERVATION-TOKEN. */
     record ClaimedSocket(RelaySocket socket, AddressFamily family) {}
 
     PortReservations(int index, SecureRandom random, RelaySocketAllocator endpoints, RelayQuotas quotas) {

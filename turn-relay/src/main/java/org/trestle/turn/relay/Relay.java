@@ -177,8 +177,9 @@ public final class Relay {
     }
 
     /**
-     * Handles a message that has more attributes than the parser reads. A request is answered with an error that has no
-     * MESSAGE-INTEGRITY, because the request could not be authenticated without its remaining attributes.
+     * Rejects a message that has more attributes than the parser's limit. A request gets an error response, and any
+     * other message is dropped. The response is unsigned, because an incompletely parsed request cannot be
+     * authenticated.
      */
     private void handleTooManyAttributes(TurnClientTransport leg) {
         if (message.messageClass() == StunClass.REQUEST) {
@@ -217,9 +218,9 @@ public final class Relay {
     }
 
     /**
-     * Ends the client's allocation if its credentials have been withdrawn by the operator, for example by a revocation.
-     * This is detected when the client's latest request was correctly signed with withdrawn credentials of the
-     * allocation's user.
+     * Ends the client's allocation if the operator has invalidated its credentials, for example by revoking the user.
+     * This is the case if the request that was just refused was correctly signed with invalidated credentials, and
+     * carried the allocation's username.
      */
     private void endWithdrawn(TurnClientTransport leg) {
         Allocation allocation = leg.allocation;
@@ -363,7 +364,7 @@ public final class Relay {
     }
 
     /**
-     * Ends the allocations of clients that send their datagrams to {@code server}.
+     * Ends the allocations of the UDP and DTLS clients that use the listening address {@code server}.
      *
      * @return the number of allocations that ended
      */

@@ -3,7 +3,7 @@ package org.trestle.turn.relay;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /** The counters of one relay. Only its event loop writes them; any thread may read them. */
-@SuppressWarnings("EnumOrdinal") // the counters are in an array, because an EnumMap is too slow here
+@SuppressWarnings("EnumOrdinal") // An array indexed by ordinal is used because an EnumMap is too slow.
 public final class RelayCounters {
     private static final int EVENTS = Count.values().length;
     private static final int REFUSALS = EVENTS;

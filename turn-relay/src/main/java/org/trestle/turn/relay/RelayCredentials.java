@@ -25,8 +25,8 @@ public interface RelayCredentials {
     }
 
     /**
-     * Returns the log text for a request that names a known user but matches none of that user's keys, or an empty
-     * string for the default text. It must contain no secrets.
+     * Returns the explanation to log when a request names a known user but is not signed with any of that user's keys.
+     * An empty string selects the default explanation. The text must contain no secrets.
      */
     default String mismatch(String username) {
         return "";
@@ -58,19 +58,17 @@ public interface RelayCredentials {
     }
 
     /**
-     * The result of a lookup that found no valid credential.
+     * The result of a lookup that found no valid credentials for a username.
      *
-     * @param reason the cause of the refusal that is logged, with {@code detail}, unless the request was signed with
-     *     one of the {@code retired} keys
-     * @param retired keys that are no longer valid; if the request was signed with one of them, that key's reason is
-     *     logged instead
+     * @param reason the cause of the refusal, which is normally logged together with {@code detail}
+     * @param retired keys that are no longer valid. If the request was signed with one of them, that key's reason is
+     *     logged instead of {@code reason}.
      */
     record UnknownUser(RelayRefusal reason, String detail, List<RetiredKey> retired) implements LookupResult {}
 
     /**
-     * A credential key that is no longer valid, for example after a key rotation, with the reason to log. If the reason
-     * is only that the credential has expired, the key can still refresh existing allocations but cannot create new
-     * ones.
+     * A credential key that is no longer valid, for example after a key rotation, together with the reason to log. A
+     * key that has merely expired can still refresh existing allocations, but cannot create new ones.
      */
     record RetiredKey(Key key, RelayRefusal reason, String detail) {}
 

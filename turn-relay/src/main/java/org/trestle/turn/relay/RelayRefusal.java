@@ -7,7 +7,10 @@ import org.trestle.turn.stun.ErrorCode;
  * look the same.
  */
 public enum RelayRefusal {
-    /** The first request of every client, which cannot know the realm and nonce yet. */
+    /**
+     * The request carries no credentials. This is normal for a client's first request, because the client learns the
+     * realm and the nonce only from the 401 response.
+     */
     CHALLENGE(ErrorCode.UNAUTHENTICATED, "initial request without credentials, which is normal"),
     UNKNOWN_USER(ErrorCode.UNAUTHENTICATED, "unknown user"),
     WRONG_PASSWORD(ErrorCode.UNAUTHENTICATED, "wrong password"),

@@ -28,9 +28,9 @@ public abstract class RelaySocket {
     }
 
     /**
-     * Sends {@code payload} and releases it, immediately or at the end of the loop iteration. The {@code peer} object
-     * is the same for all packets of a permission or channel, so that consecutive packets to one peer can be recognized
-     * by identity.
+     * Sends {@code payload} to a peer and releases it, either immediately or at the end of the event loop iteration.
+     * The caller passes the same {@code peer} object for all packets of one permission or channel, so implementations
+     * can compare destinations by identity.
      *
      * @param dontFragment whether to set the DF bit on this datagram; see {@link RelaySockets#canSetDontFragment()}
      */

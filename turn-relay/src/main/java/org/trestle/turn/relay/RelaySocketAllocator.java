@@ -11,7 +11,7 @@ final class RelaySocketAllocator {
     private @Nullable RelaySocket second;
     private @Nullable TcpRelayListenSocket listener;
 
-    /** An even port and the one after it (EVEN-PORT with R). */
+    /** The sockets of an even port and of the next higher port, as requested by EVEN-PORT with the R (reserve) bit. */
     record Pair(RelaySocket even, RelaySocket next) {}
 
     RelaySocketAllocator(PortPool ports, RelaySockets sockets) {

@@ -19,7 +19,10 @@ import org.trestle.turn.stun.TransportAddress;
  * useless without the credentials of its allocation.
  */
 final class TcpPeerHandler {
-    /** The time after which an unbound connection is closed (RFC 6062 sections 4.4 and 5.4). */
+    /**
+     * The time within which the client must claim a new peer connection with ConnectionBind. Otherwise the connection
+     * is closed (RFC 6062 sections 4.4 and 5.4).
+     */
     static final long BIND_TIMEOUT_NANOS = 30_000_000_000L;
 
     private static final int ATTEMPT = StunMethod.CONNECTION_ATTEMPT.type(StunClass.INDICATION);

@@ -101,8 +101,8 @@ final class TurnAuthenticator {
     }
 
     /**
-     * Returns the username of the most recent request if it was refused only because the operator has invalidated its
-     * credentials, for example by a revocation. Otherwise returns null.
+     * Returns the username of the most recent request if that request was signed with credentials that the operator has
+     * invalidated, for example by a revocation. Returns null for any other request.
      */
     @Nullable
     String withdrawn() {
@@ -113,7 +113,10 @@ final class TurnAuthenticator {
         return credentials.byHash(hash == null ? new byte[0] : hash);
     }
 
-    /** Describes a missing or invalid authentication attribute. Returns an empty string if there is none. */
+    /**
+     * Checks the USERNAME, USERHASH, NONCE and REALM attributes of a signed request. Returns a description of the first
+     * problem, or an empty string if there is no problem.
+     */
     private static String validateAttributes(
             byte @Nullable [] name, byte @Nullable [] hash, byte @Nullable [] nonce, byte @Nullable [] claimedRealm) {
         if (nonce == null || claimedRealm == null) {
@@ -185,7 +188,10 @@ final class TurnAuthenticator {
         return handleRetiredKey(leg, request, displayName, signed);
     }
 
-    /** A key that is no longer valid, and the key bytes with which a request was signed. */
+    /**
+     * A no longer valid key that matches a request's signature, together with the derived key bytes that verified the
+     * signature.
+     */
     private record RetiredKeyMatch(RelayCredentials.RetiredKey retired, byte[] key) {}
 
     private @Nullable RetiredKeyMatch signedWith(

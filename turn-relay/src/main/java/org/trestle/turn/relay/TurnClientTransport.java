@@ -46,8 +46,8 @@ public abstract class TurnClientTransport {
     public abstract void close();
 
     /**
-     * Called when the client gets an allocation. Later packets of its five-tuple must be passed to the relay with this
-     * same object.
+     * Called when the client gets an allocation. The network layer must then keep this object, and pass it to the relay
+     * with every later packet from the same five-tuple.
      */
     public abstract void retained();
 

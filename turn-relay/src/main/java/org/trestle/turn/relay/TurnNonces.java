@@ -17,19 +17,30 @@ import org.trestle.turn.stun.TransportAddress;
  * every {@link #SLOTS_PER_ERA} slots. Confined to one event loop.
  */
 final class TurnNonces {
-    /** The nonce cookie that announces password algorithms (bit 0; RFC 8489 section 9.2). */
+    /**
+     * The nonce prefix ("nonce cookie", RFC 8489 section 9.2) that announces support for password algorithms (feature
+     * bit 0).
+     */
     static final String COOKIE = "obMatJos2gAAA";
 
-    /** The nonce cookie that also allows the client to send USERHASH (bit 1). */
+    /**
+     * The nonce prefix ("nonce cookie", RFC 8489 section 9.2) that announces both password algorithms and username
+     * anonymity (feature bit 1), which lets the client send USERHASH.
+     */
     static final String COOKIE_WITH_ANONYMITY = "obMatJos2wAAA";
 
     /** The length in characters of a nonce with a cookie. */
     static final int FULL_LENGTH = 24;
 
-    /** The length in characters of a nonce for responses that must be short. */
+    /**
+     * The length in characters of a shortened nonce. It is used when a full nonce would make the response too large for
+     * the limit that prevents amplification attacks.
+     */
     static final int SHORT_LENGTH = 12;
 
-    /** The minimum length in characters, which leaves 40 bits of hash. */
+    /**
+     * The length in characters of the shortest nonce that the relay issues. Such a nonce contains 40 bits of the HMAC.
+     */
     static final int MIN_LENGTH = 8;
 
     private static final int SLOTS_PER_LIFETIME = 4;
@@ -92,7 +103,10 @@ final class TurnNonces {
         return MessageDigest.isEqual(expected, found) ? Verdict.FRESH : Verdict.STALE;
     }
 
-    /** Returns the cookie at the start of {@code nonce}, or an empty string. */
+    /**
+     * Returns the nonce cookie (RFC 8489 section 9.2) with which {@code nonce} begins, or an empty string if it has
+     * none.
+     */
     static String cookieOf(byte[] nonce) {
         if (nonce.length < COOKIE.length()) {
             return "";
@@ -119,8 +133,9 @@ final class TurnNonces {
     }
 
     /**
-     * Returns the HMAC key for a time slot. The key changes with each era, which is a fixed number of slots. Two keys
-     * are cached, so that nonces of the previous era can be verified without deriving their key again.
+     * Returns the HMAC key for the nonces that were issued in the given time slot. The key is rotated every
+     * {@link #SLOTS_PER_ERA} slots. The current and the previous key are cached, so that recent nonces can be verified
+     * without deriving a key again.
      */
     private byte[] keyOf(long slot) {
         long era = slot / SLOTS_PER_ERA;

@@ -101,8 +101,8 @@ final class TurnResponder {
     }
 
     /**
-     * Refuses with 401 or 438 and includes everything that the client needs to retry. The response does not reveal the
-     * reason.
+     * Refuses a request with error 401 or 438, and includes the realm and a new nonce so that the client can retry. The
+     * response does not reveal why the credentials were refused.
      */
     void challenge(
             TurnClientTransport leg,
@@ -193,8 +193,8 @@ final class TurnResponder {
     }
 
     /**
-     * Counts a refusal and reports it to the event listener, without sending a response. This is for an authenticated
-     * request that fails later, when it is no longer in memory.
+     * Counts a refusal and reports it to the event listener; the caller sends the response. This is for an
+     * authenticated request that fails asynchronously, after its message buffer has been released.
      */
     void report(TurnClientTransport leg, VerifiedCredential proof, RelayRefusal reason, String detail) {
         report(leg, proof.user().username(), reason, detail);

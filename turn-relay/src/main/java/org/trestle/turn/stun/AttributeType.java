@@ -5,7 +5,7 @@ package org.trestle.turn.stun;
  */
 public final class AttributeType {
     public static final int MAPPED_ADDRESS = 0x0001;
-    /** Defined by classic STUN and RFC 5780. */
+    /** The CHANGE-REQUEST attribute of classic STUN (RFC 3489) and of NAT behavior discovery (RFC 5780). */
     public static final int CHANGE_REQUEST = 0x0003;
 
     public static final int USERNAME = 0x0006;

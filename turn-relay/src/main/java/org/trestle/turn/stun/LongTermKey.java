@@ -33,7 +33,7 @@ public final class LongTermKey {
      */
     public static String opaque(String text) {
         if (isAscii(text)) {
-            return text; // fast path: this runs for each request, and nearly all text is ASCII
+            return text; // Fast path: this method runs for each request, and nearly all text is ASCII.
         }
         StringBuilder mapped = new StringBuilder(text.length());
         text.codePoints()

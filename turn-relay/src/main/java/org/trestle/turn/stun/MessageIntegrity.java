@@ -21,7 +21,7 @@ public final class MessageIntegrity {
 
     /** The result of verifying a message with a key. */
     public enum Check {
-        /** Neither attribute is present. */
+        /** The message has neither MESSAGE-INTEGRITY nor MESSAGE-INTEGRITY-SHA256. */
         ABSENT,
         /** The attribute has an invalid length. */
         MALFORMED,

@@ -156,7 +156,7 @@ public final class StunWriter {
         return number(AttributeType.FINGERPRINT, StunFingerprint.of(bytes, start, bytes.writerIndex() - start));
     }
 
-    /** Completes the header. */
+    /** Completes the message by writing its final length into the header, and returns the buffer. */
     public ByteBuf end() {
         fixLength(0);
         return bytes;

@@ -32,7 +32,10 @@ record ClientRoute(Destination destination, String serverName) {
         UNKNOWN_PROTOCOL
     }
 
-    /** Inspects the bytes without consuming them. Returns null if more bytes are needed. */
+    /**
+     * Selects the destination of a client connection from its first bytes, without consuming them. Returns null if more
+     * bytes are needed to decide.
+     */
     static @Nullable ClientRoute of(
             PublicPort port, ByteBuf bytes, Set<String> published, AdvertisedEdgeConfig profile) {
         if (!bytes.isReadable()) {
@@ -70,7 +73,7 @@ record ClientRoute(Destination destination, String serverName) {
             return RELAY;
         }
         if (protocols.contains(ALPN_XMPP)) {
-            return NODE; // The SNI name is then an XMPP domain, which the node validates.
+            return NODE; // For XMPP, SNI names an XMPP domain. The node validates it, not the edge.
         }
         String name = hello.serverName() == null
                 ? ""

@@ -100,7 +100,10 @@ public final class Forwarder {
         this.tunnelPort = listener(settings.tunnel(), channel -> TunnelPortDetector.accept(channel, tunnels, forNodes));
     }
 
-    /** Opens the tunnel port. The stage fails with the socket's {@link IOException} if that is impossible. */
+    /**
+     * Creates a forwarder and opens the tunnel port, to which the cluster's nodes connect. If that port cannot be
+     * opened, the returned stage fails with an {@link IOException}.
+     */
     public static CompletionStage<Forwarder> start(ForwarderSettings settings, ClusterAuthorizer gate, LocalRelay relay)
             throws SSLException {
         Forwarder forwarder = new Forwarder(settings, gate, relay);
@@ -148,8 +151,8 @@ public final class Forwarder {
     }
 
     /**
-     * Opens or closes the public ports, depending on whether the edge currently accepts clients. This method also runs
-     * on every tick, to retry a port that could not be opened.
+     * Opens the client-facing ports if the edge currently accepts clients, and closes them otherwise. This method also
+     * runs periodically, to retry any port that could not be opened.
      */
     private void updatePublicPorts() {
         boolean wanted = nodes.acceptsClients();

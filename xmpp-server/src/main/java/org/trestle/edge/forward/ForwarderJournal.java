@@ -42,7 +42,10 @@ final class ForwarderJournal {
     private final RecentEventCounts unpublished = new RecentEventCounts();
     private final RecentEventCounts tunnelRefusals = new RecentEventCounts();
 
-    /** When each message format was last logged. Anyone can cause these messages, so they are rate limited. */
+    /**
+     * The time at which each kind of log message was last written, by its format string. These messages are rate
+     * limited because unauthenticated peers can trigger them.
+     */
     private final Map<String, Long> loggedNanos = new HashMap<>();
 
     EventCounters<Admission.Event> admissions() {

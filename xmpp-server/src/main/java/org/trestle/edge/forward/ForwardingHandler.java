@@ -99,9 +99,9 @@ final class ForwardingHandler extends ChannelInboundHandlerAdapter implements Qu
     }
 
     /**
-     * Stops reading the source socket until the target socket has accepted the queued data, and counts one buffer
-     * against the edge's limit on queued data. It can be called again while reading is paused, because netty keeps
-     * reading a socket that the sender has closed.
+     * Applies backpressure: stops reading the source socket until the target socket has accepted the queued data. Each
+     * call counts one buffer against the edge's limit on queued data. Calls can repeat while reading is paused, because
+     * netty still reads the remaining data of a socket that the sender has closed.
      */
     private void pause() {
         source.config().setAutoRead(false);

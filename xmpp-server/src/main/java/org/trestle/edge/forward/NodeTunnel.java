@@ -93,7 +93,7 @@ final class NodeTunnel {
         return accepting && link != null;
     }
 
-    /** Returns whether the node keeps up with reading its control link. */
+    /** Returns whether the node's control connection is open and can take more messages without backing up. */
     boolean isWritable() {
         return link != null && link.isWritable();
     }
@@ -121,7 +121,7 @@ final class NodeTunnel {
         return mix(seed ^ mix(clientHash));
     }
 
-    /** The finalizer of SplitMix64. */
+    /** Scrambles the bits of a value for hashing, with the final mixing step of the SplitMix64 generator. */
     private static long mix(long value) {
         long mixed = (value ^ (value >>> 30)) * 0xbf58476d1ce4e5b9L;
         mixed = (mixed ^ (mixed >>> 27)) * 0x94d049bb133111ebL;

@@ -50,8 +50,8 @@ final class NodeTunnels {
     private EdgePolicy policy = EdgePolicy.NONE;
 
     /**
-     * The certificate fingerprint of the cluster that sent the edge's current settings ({@link #policy}); null if no
-     * settings have been received.
+     * The certificate fingerprint of the cluster whose settings ({@link #policy}) the edge currently applies, or null
+     * if it has no settings.
      */
     private @Nullable String policyOwner;
 
@@ -86,7 +86,10 @@ final class NodeTunnels {
                 .filter(node -> node.isAccepting() && policy.members().contains(node.id()));
     }
 
-    /** Registers an authenticated control link. Returns null if too many nodes are connected. */
+    /**
+     * Registers the control connection of a node that has authenticated, and returns the edge's state for that node.
+     * Returns null if too many nodes are already registered.
+     */
     @Nullable
     NodeTunnel connect(ControlMessage.Hello hello, String fingerprint, Channel link, InetAddress address) {
         dropUnpinnedCluster();
@@ -105,8 +108,8 @@ final class NodeTunnels {
             return;
         }
         log.info("the control link of node {} has closed", node.name());
-        // Apply the settings last sent by a member that still accepts clients. The current settings may be outdated
-        // ones from the disconnected node, which can no longer correct them.
+        // Reapply the edge settings of a cluster member that is still connected and accepts clients. The settings now
+        // in effect may have come from the disconnected node and be out of date.
         servingMembers().findFirst().ifPresent(other -> {
             EdgePolicy current = other.policy();
             if (current != null) {
@@ -130,10 +133,10 @@ final class NodeTunnels {
      * Applies the edge settings that a node has sent. Every node sends each change, so the edge converges on the
      * cluster's current settings.
      *
-     * <p>A node that is not in the current member list can still connect if it has the cluster's key. It may have left
-     * the cluster, or belong to a cluster that was restored from a backup. Its settings are applied only if no current
-     * member accepts clients, or if they list more members than the current settings. The edge thus serves one cluster
-     * at a time, and clients are never split between two.
+     * <p>Settings from a node outside the current member list are normally ignored, so that clients are never split
+     * between two clusters. Such a node still has the cluster's key: it may have left the cluster, or belong to a
+     * cluster that was restored from a backup. Its settings are applied in two cases: no current member accepts
+     * clients, or they list more members than the current settings do.
      */
     void configure(NodeTunnel node, EdgePolicy received) {
         node.policy(received);
@@ -148,7 +151,10 @@ final class NodeTunnels {
         onChange.run();
     }
 
-    /** Closes all control links and clients, discards the cluster's policy, and ends all TURN allocations. */
+    /**
+     * Ends the cluster's use of this edge: disconnects all nodes and clients, discards the settings that the cluster
+     * has sent, and ends all TURN allocations.
+     */
     void revoke(String reason) {
         log.warn("{}; closing all connections and ending all allocations", reason);
         List<NodeTunnel> nodes = List.copyOf(byInstance.values());

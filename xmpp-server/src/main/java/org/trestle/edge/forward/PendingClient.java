@@ -199,7 +199,10 @@ final class PendingClient extends ChannelInboundHandlerAdapter {
         }
     }
 
-    /** Starts forwarding through the data connection that {@code node} has dialed. */
+    /**
+     * Starts forwarding this client's bytes through {@code data}, the connection that {@code node} has opened to the
+     * edge for this client.
+     */
     void forward(NodeTunnel node, SocketChannel data) {
         if (!channel.isActive()) {
             data.close();
@@ -214,9 +217,9 @@ final class PendingClient extends ChannelInboundHandlerAdapter {
     }
 
     private void passToRelay() {
-        // Stop counting the connection against the forwarder's limits now, because the TURN relay has its own limits.
-        // The close listener cannot do it later: it would run on the relay's event loop, which must not touch the
-        // forwarder's state.
+        // The TURN relay has its own connection limits, so stop counting this connection against the forwarder's
+        // limits. Do that now rather than when the connection closes. By then it belongs to the relay's event loop,
+        // which must not access the forwarder's state.
         channel.closeFuture().removeListener(slot);
         slot.ticket.release();
         timeout.cancel(false);

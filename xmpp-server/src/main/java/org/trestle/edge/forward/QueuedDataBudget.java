@@ -22,7 +22,7 @@ final class QueuedDataBudget {
 
     /** One direction of a forwarded connection: from the client to the node, or from the node to the client. */
     interface Direction {
-        /** Resets both sockets. */
+        /** Closes both the client's and the node's socket of this forwarded connection with a TCP reset. */
         void abort();
     }
 
@@ -46,8 +46,8 @@ final class QueuedDataBudget {
     }
 
     /**
-     * Records that one queued buffer of this forwarding direction has been written. Returns true if that was its last
-     * queued buffer, so that reading can resume.
+     * Records that one of the buffers queued for {@code direction} has been written to its socket. Returns true if no
+     * further buffers are queued for that direction, so that its source can be read again.
      */
     boolean release(Direction direction) {
         if (!stalled.containsKey(direction)) {

@@ -28,7 +28,7 @@ final class RecentEventCounts {
         }
     }
 
-    /** Returns the labels, most recent first. */
+    /** Returns the event count and the latest event of each label, most recently used label first. */
     List<Activity> recent() {
         long now = System.nanoTime();
         List<Activity> recent = new ArrayList<>();

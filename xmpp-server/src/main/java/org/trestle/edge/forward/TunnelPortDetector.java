@@ -91,7 +91,7 @@ final class TunnelPortDetector extends ByteToMessageDecoder {
     }
 
     @Override
-    @SuppressWarnings("deprecation") // netty still reports inbound errors through this method
+    @SuppressWarnings("deprecation") // Netty still reports inbound errors through this deprecated method.
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
         ControlLinkHandler.failed(context, cause);
     }

@@ -30,10 +30,10 @@ import org.trestle.edge.protocol.ControlMessage.Welcome;
  * {@link CorruptedFrameException}.
  */
 public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
-    /** The maximum frame from a peer that has not authenticated. */
+    /** The maximum size of a frame, in bytes, from a peer that has not authenticated yet. */
     public static final int MAX_GREETING_BYTES = 1024;
 
-    /** The maximum frame from an edge. */
+    /** The maximum size of a frame, in bytes, that a node accepts from an edge. */
     public static final int MAX_EDGE_FRAME_BYTES = 512 * 1024;
 
     /**
@@ -64,7 +64,7 @@ public final class ControlCodec extends ByteToMessageCodec<ControlMessage> {
         this.maxFrameBytes = maxFrameBytes;
     }
 
-    /** Changes the limit for received frames. */
+    /** Sets the maximum size, in bytes, of the frames that this codec accepts from now on. */
     public void allow(int bytes) {
         maxFrameBytes = bytes;
     }

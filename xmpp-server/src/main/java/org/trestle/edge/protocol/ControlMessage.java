@@ -61,7 +61,8 @@ public sealed interface ControlMessage {
     record Configure(EdgePolicy policy) implements ControlMessage {}
 
     /**
-     * From the edge: asks the node to dial a data connection for a client.
+     * Sent by the edge when a client is waiting. It asks the node to open a new connection to the edge, which will
+     * carry that client's bytes.
      *
      * @param server the public address to which the client connected
      */
@@ -78,8 +79,9 @@ public sealed interface ControlMessage {
     record Connect(TunnelTicket ticket, InetSocketAddress server) implements ControlMessage {}
 
     /**
-     * The edge's reply to {@link Connect}. If the edge has reached the remote server, the node then opens a data
-     * connection and presents the ticket on it, which identifies the request.
+     * The edge's reply to a node's request to connect to a remote XMPP server ({@link Connect}). On success, the node
+     * opens a data connection to the edge and sends the ticket on it. The edge then joins that connection to the remote
+     * server's.
      *
      * @param failure why the edge could not connect; empty on success
      */

@@ -24,7 +24,7 @@ public record EdgePolicy(
      */
     public static final String PROBE_ACCOUNT = "probe";
 
-    /** The policy of an edge that no node has configured. */
+    /** The empty settings that an edge uses until a cluster node has sent it the real ones. */
     public static final EdgePolicy NONE = new EdgePolicy(Set.of(), false, Set.of(), CredentialSnapshot.EMPTY);
 
     public EdgePolicy {

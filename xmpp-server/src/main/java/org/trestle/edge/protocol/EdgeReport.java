@@ -33,9 +33,10 @@ public record EdgeReport(
     public record Activity(String label, String address, long count, long ageMillis) {}
 
     /**
-     * The refusals of the TURN relay with one cause and one client address.
+     * A summary of the requests that the edge's TURN relay refused for one cause and one client address.
      *
-     * @param activity labelled with the cause, as in {@code turn refusals}
+     * @param activity the number of refusals and the latest one; its label is the cause, as the command {@code turn
+     *     refusals} shows it
      */
     public record RelayRefusals(Activity activity, String detail) {}
 

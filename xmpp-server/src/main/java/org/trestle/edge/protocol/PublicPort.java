@@ -8,12 +8,15 @@ public enum PublicPort {
     HTTPS,
     /** XMPP with STARTTLS or direct TLS, normally on port 5222. */
     CLIENT,
-    /** Redirects and ACME challenges, normally on port 80. */
+    /** Plain HTTP, normally on port 80. It serves redirects to HTTPS and ACME challenges. */
     HTTP,
     /** Other XMPP servers, normally on port 5269. It is open only while the cluster federates. */
     SERVER;
 
-    /** Returns the name in reports, which is also the name of the option below {@code trestle.edge}. */
+    /**
+     * Returns the name of this port in status reports. The configuration option under {@code trestle.edge} has the same
+     * name.
+     */
     public String label() {
         return name().toLowerCase(Locale.ROOT);
     }

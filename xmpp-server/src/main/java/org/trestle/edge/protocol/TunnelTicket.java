@@ -10,7 +10,10 @@ import java.time.Duration;
  * connection, so that the edge can join the two.
  */
 public record TunnelTicket(long high, long low) {
-    /** The first byte of a data connection. A control link begins with a TLS record instead. */
+    /**
+     * The first byte that a node sends on a data connection. It lets the edge distinguish such a connection from a
+     * control connection, which begins with a TLS record.
+     */
     public static final int MARKER = 0x01;
 
     /** The length in bytes of the preamble of a data connection: one marker byte and the 16-byte ticket. */

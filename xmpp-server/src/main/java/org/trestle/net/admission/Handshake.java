@@ -24,8 +24,8 @@ public final class Handshake {
     final CompletableFuture<Boolean> admitted = new CompletableFuture<>();
 
     /**
-     * The time at which this login entered the waiting queue or, once admitted, was allowed to start. Guarded by the
-     * lock of its {@link HandshakeGate}.
+     * The time at which this login was queued. When the login is admitted, it becomes the time of admission. Guarded by
+     * the lock of its {@link HandshakeGate}.
      */
     long since;
 
@@ -50,9 +50,9 @@ public final class Handshake {
     }
 
     /**
-     * Tells the {@link HandshakeGate} that this login is waiting for the node's own {@code work}, such as a key
-     * derivation or a commit. The login's slot, its place among the concurrent logins, does not expire until the work
-     * has completed.
+     * Reports that this login is waiting for the server's own {@code work}, such as a key derivation or a Raft commit.
+     * The {@link HandshakeGate} normally gives the slot of a slow login to another login; it does not do so until the
+     * work has completed.
      */
     public void awaits(CompletionStage<?> work) {
         if (!work.toCompletableFuture().isDone()) {
@@ -74,8 +74,8 @@ public final class Handshake {
     }
 
     /**
-     * Stores this admitted handshake on the channel. The login that follows TLS can then continue with it, instead of
-     * waiting for admission a second time.
+     * Stores this handshake on the channel after it has been admitted for TLS. The SASL login that follows retrieves it
+     * with {@link #detachFrom}, and so does not have to queue for admission a second time.
      */
     public void attachTo(Channel channel) {
         channel.attr(ATTACHED).set(this);
@@ -86,7 +86,10 @@ public final class Handshake {
         });
     }
 
-    /** Returns the handshake attached to a connection, if any. The caller becomes responsible for finishing it. */
+    /**
+     * Removes and returns the handshake that {@link #attachTo} stored on the channel, or returns null if there is none.
+     * The caller must later call {@link #finish} on it.
+     */
     public static @Nullable Handshake detachFrom(Channel channel) {
         return channel.hasAttr(ATTACHED) ? channel.attr(ATTACHED).getAndSet(null) : null;
     }

@@ -67,8 +67,8 @@ public final class HandshakeGate {
     private final HandshakeSlotTimeout lease;
 
     /**
-     * The admitted logins that are waiting for input from their client, oldest first. If the client is too slow, such a
-     * login's slot expires and is given to a queued login.
+     * The logins in progress that are waiting for input from their client, oldest first. Each occupies one of the
+     * limited slots for concurrent logins. If its client is too slow, the slot is given to a queued login.
      */
     private final Set<Handshake> leased = new LinkedHashSet<>();
 
@@ -79,8 +79,8 @@ public final class HandshakeGate {
     private int working;
 
     /**
-     * The number of logins that were admitted so recently that their event loop has not completed an iteration since.
-     * Limiting this number keeps new logins from crowding out established connections.
+     * The number of logins admitted during the current iteration of their event loops. It is limited so that new logins
+     * cannot delay the traffic of established connections.
      */
     private int starting;
 
@@ -106,7 +106,10 @@ public final class HandshakeGate {
                 Resource.HANDSHAKES, this::used, () -> (long) limits.slots() + limits.queued(), registry);
     }
 
-    /** Returns a gate that admits every handshake at once, for ports that have no node-wide limits. */
+    /**
+     * Returns an instance that lets every login start at once. It is for ports that are not subject to a node's limit
+     * on concurrent logins.
+     */
     public static HandshakeGate unlimited() {
         int many = Integer.MAX_VALUE;
         return new HandshakeGate(
@@ -116,7 +119,7 @@ public final class HandshakeGate {
                 new SimpleMeterRegistry());
     }
 
-    /** Returns the connections of this node that have no session yet. */
+    /** Returns the limiter for this node's connections that have no session yet. */
     public PendingConnections pending() {
         return pending;
     }
@@ -141,18 +144,19 @@ public final class HandshakeGate {
     }
 
     /**
-     * Returns true, and counts a refusal, if a handshake from this address would be refused now. This lets a transport refuse before
-     * it allocates anything for the connection.
+     * Returns whether a login from this peer would currently be refused because its queue is full, and counts the
+     * refusal if so. A transport can thus refuse a connection before it allocates anything for it.
      */
     public boolean refuses(ConnectionPeer peer, boolean tlsCompleted) {
         return refuses(peer, tlsCompleted, 0);
     }
 
     /**
-     * Returns true, and counts a refusal, if a login from this address would be refused because its queue is full.
+     * Returns whether a login from this peer would currently be refused because its queue is full, and counts the
+     * refusal if so.
      *
-     * @param ahead the number of already accepted connections that are expected to enter the queue for new logins
-     *     before this one
+     * @param ahead the number of connections that were accepted earlier but are not queued yet; they are counted as if
+     *     they were already in the queue for new logins
      */
     public boolean refuses(ConnectionPeer peer, boolean tlsCompleted, int ahead) {
         synchronized (lock) {
@@ -245,8 +249,8 @@ public final class HandshakeGate {
     }
 
     private void start(Handshake handshake) {
-        // Detect the end of this event loop iteration with a scheduled task. Unlike a plain task, it runs only after
-        // the loop has polled its connections again.
+        // Schedule a task that runs when the current event loop iteration has ended. A task passed to execute() could
+        // run too early, whereas a scheduled task runs only after the loop has polled its connections again.
         handshake.loop.schedule(this::turnCompleted, 0, TimeUnit.NANOSECONDS);
         handshake.admitted.complete(true);
     }
@@ -330,8 +334,8 @@ public final class HandshakeGate {
     }
 
     /**
-     * Runs periodically while logins are queued. It gives the slots of logins with slow clients to queued logins, and
-     * refuses the logins that have been queued too long.
+     * Runs periodically while logins are waiting in the queues. It lets waiting logins start in place of those whose
+     * clients are too slow, and refuses the logins that have waited too long.
      */
     private void sweep(ScheduledExecutorService loop) {
         admitWaiting();

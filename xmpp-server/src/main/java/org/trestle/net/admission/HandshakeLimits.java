@@ -7,12 +7,13 @@ import org.trestle.cluster.budget.NodeMemory;
  * The limits on concurrent logins that a {@link HandshakeGate} enforces.
  *
  * @param slots the number of logins that may be in progress at once
- * @param perTurn the number of logins that may start before the event loops have served their other connections again
- * @param queued the number of logins of each priority class ({@link HandshakePriority}) that may wait for a slot
+ * @param perTurn the number of logins that may start per event loop iteration, so that established connections are
+ *     served in between
+ * @param queued the number of logins of each priority class ({@link HandshakePriority}) that may wait to start
  * @param pending the number of connections that may be open without a session
  */
 public record HandshakeLimits(int slots, int perTurn, int queued, int pending) {
-    /** How long a handshake may wait for a slot before it is refused. */
+    /** How long a login may wait in the queue for permission to start. After that, it is refused. */
     static final Duration MAX_WAIT = Duration.ofSeconds(2);
 
     /** The heap that a connection uses during its handshake, without partly received input. */

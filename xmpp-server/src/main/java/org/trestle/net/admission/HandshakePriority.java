@@ -5,9 +5,14 @@ package org.trestle.net.admission;
  * class.
  */
 enum HandshakePriority {
-    /** The address belongs to an operator or to infrastructure such as the Jitsi focus. */
+    /**
+     * The highest priority, for logins from the address of an operator or of infrastructure such as the Jitsi focus.
+     */
     RESERVED,
-    /** The address is expected to resume a session, or the client has already completed TLS. */
+    /**
+     * The middle priority. It is for clients that are likely to resume a session, because their address has recently
+     * lost one, and for clients that have already completed TLS.
+     */
     RETURNING,
     NEW
 }

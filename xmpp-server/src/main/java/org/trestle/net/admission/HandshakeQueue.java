@@ -26,9 +26,9 @@ final class HandshakeQueue {
     }
 
     /**
-     * Returns whether the queue has room for another handshake from this address.
+     * Returns whether the queue has room for another login from this address.
      *
-     * @param ahead the number of handshakes that are expected to enter the queue first
+     * @param ahead the number of logins that are not queued yet, but are expected to be queued before this one
      */
     boolean hasRoom(String address, int ahead) {
         int size = waiting.size() + ahead;

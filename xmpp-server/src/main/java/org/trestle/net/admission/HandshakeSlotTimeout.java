@@ -4,10 +4,10 @@ import java.time.Duration;
 
 /**
  * Decides how long a login may occupy one of the limited slots for concurrent logins while the node waits for the
- * client. This lease is twice the duration of the fastest recent login, within fixed bounds.
+ * client. The timeout is twice the duration of the fastest recent login, within fixed bounds.
  *
- * <p>If even the fastest login is slow, the host or the network is saturated. The longer lease then keeps further
- * logins from starting, which would make all of them time out. Slow clients cannot lengthen the lease as long as other
+ * <p>If even the fastest login is slow, the host or the network is saturated. The timeout then grows, so fewer new
+ * logins start and those in progress can finish. Slow clients alone cannot lengthen the timeout, as long as other
  * clients are fast. Guarded by the lock of the {@link HandshakeGate}.
  */
 final class HandshakeSlotTimeout {

@@ -21,8 +21,8 @@ import org.trestle.cluster.budget.Resource;
  */
 public final class PendingConnections {
     /**
-     * The grace period during which a connection is not closed to make room for a new one. It starts when the
-     * connection's login is queued or admitted, and again when its peer authenticates.
+     * How long a connection is protected from being closed to make room for a new one, after its login has made
+     * progress. Progress means that the login was queued or allowed to start, or that the peer authenticated.
      */
     public static final Duration GRACE = Duration.ofSeconds(2);
 
@@ -48,10 +48,11 @@ public final class PendingConnections {
     }
 
     /**
-     * Lets the node-wide limit on connections without a session grow by the number of additional sessions that the node
-     * has capacity for. The node can then accept a burst of clients if it has room for their sessions.
+     * Raises the node-wide limit on connections without a session by the node's spare session capacity. The node can
+     * thus accept a burst of new clients as long as it has room for their sessions.
      *
-     * @param unusedSessions supplies that number; it must be thread-safe and must not block
+     * @param unusedSessions supplies the number of additional sessions that the node can hold; it must be thread-safe
+     *     and must not block
      */
     public void borrow(LongSupplier unusedSessions) {
         borrowed = unusedSessions;
@@ -73,8 +74,8 @@ public final class PendingConnections {
         final Set<Connection> idle = new LinkedHashSet<>(4);
 
         /**
-         * The connections that have started to log in, ordered by their latest progress, oldest first. Each is
-         * protected from eviction for a grace period after that progress.
+         * The connections that have started to log in, with the one that has gone longest without progress first. A
+         * connection is not evicted within {@link #GRACE} of its latest progress.
          */
         final Set<Connection> started = new LinkedHashSet<>(4);
 
@@ -124,14 +125,15 @@ public final class PendingConnections {
         }
 
         /**
-         * Adds a connection, closing an existing one to make room if a limit is reached. Returns null if no room can be
-         * made.
+         * Adds a new connection. If a limit is reached, an existing connection is closed to make room. Returns null if
+         * none may be closed.
          *
-         * @param address the client's address; null for a connection of a proxy, to which no per-address limit applies
+         * @param address the client's address; null for a connection from a proxy, to which no per-address limit
+         *     applies
          * @param full whether the listener has reached its total limit, so that one of its connections must be closed
-         * @param reserved whether the client is privileged, so that even a login in progress from another address may
-         *     be closed for it
-         * @param displace closes the new connection if it has to make room later; called on any thread
+         * @param reserved whether the client is privileged. To admit such a client, even another address's login in
+         *     progress may be closed.
+         * @param displace closes the new connection if it is later evicted for another one; called on any thread
          */
         public @Nullable Connection add(@Nullable String address, boolean full, boolean reserved, Runnable displace) {
             Connection connection = new Connection(this, displace);
@@ -179,8 +181,9 @@ public final class PendingConnections {
         }
 
         /**
-         * Records progress of the login, which protects the connection from eviction for another {@link #GRACE} period.
-         * A peer must not be able to trigger this repeatedly.
+         * Records that this connection's login has made progress, which protects it from eviction for another
+         * {@link #GRACE} period. Call this only for steps that a peer cannot repeat at will; otherwise the peer could
+         * avoid eviction forever.
          */
         public void progress() {
             synchronized (lock) {
@@ -216,9 +219,10 @@ public final class PendingConnections {
         }
 
         /**
-         * Counts this connection from a proxy against the per-address limit of {@code client}, or against no address if
-         * {@code client} is null. Returns false if the client has reached its limit. No connection is closed to make
-         * room, because a proxy's connection counts against a client only while it carries a request of that client.
+         * Counts this connection from an HTTP proxy against the per-address limit of {@code client}, for the duration
+         * of that client's request. Null stops counting it against any address. Returns false if the client has reached
+         * its limit. Unlike for a direct connection, no other connection is closed to make room, because the count
+         * lasts for only one request.
          */
         public boolean chargeTo(@Nullable String client) {
             synchronized (lock) {

@@ -41,17 +41,19 @@ public final class ConnectionBufferLimiter extends ChannelDuplexHandler {
     /** Selects which of the connection's queued output counts against the node's memory limit for unread output. */
     public enum Output {
         /**
-         * Before login, all queued output counts, and the connection is reset if it exceeds {@link #MAX_UNREAD_BYTES}.
+         * The mode before login. All queued output counts against the node's memory limit, and the connection is reset
+         * if its queued output exceeds {@link #MAX_UNREAD_BYTES}.
          */
         BEFORE_LOGIN,
         /**
-         * For HTTP, all queued output counts. There is no limit per connection, because the server writes only one
-         * response at a time.
+         * The mode for HTTP connections. All queued output counts against the node's memory limit. There is no limit
+         * per connection, because the server writes only one response at a time.
          */
         HTTP,
         /**
-         * For an XMPP session, only small control replies to incoming data count, such as WebSocket pongs. The session
-         * accounts for its queued stanzas itself.
+         * The mode for an established XMPP session. Only small automatic replies, such as WebSocket pongs, count
+         * against the node's memory limit for output. Queued stanzas do not, because the session limits them
+         * separately.
          */
         SESSION
     }
@@ -111,8 +113,8 @@ public final class ConnectionBufferLimiter extends ChannelDuplexHandler {
     }
 
     /**
-     * Counts the memory in which {@code decoder} buffers incomplete frames as input of this connection. The caller must
-     * add the decoder to the pipeline next.
+     * Starts measuring the buffer in which {@code decoder} collects incomplete frames, and counts it as buffered input
+     * of this connection. Returns the decoder, which the caller must then add to the pipeline.
      */
     public <T extends ByteToMessageDecoder> T watch(T decoder) {
         decoders.removeIf(buffer -> buffer.isRemoved(channel.pipeline()));
@@ -228,7 +230,7 @@ public final class ConnectionBufferLimiter extends ChannelDuplexHandler {
 
     private void reset() {
         if (!channel.eventLoop().inEventLoop()) {
-            channel.eventLoop().execute(this::reset); // The connection has moved to another event loop; retry there.
+            channel.eventLoop().execute(this::reset); // The channel has moved; retry on its new event loop.
             return;
         }
         ChannelHandlerContext context = channel.pipeline().context(this);

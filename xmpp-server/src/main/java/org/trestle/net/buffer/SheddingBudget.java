@@ -14,14 +14,15 @@ import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.budget.Resource;
 
 /**
- * A memory limit that is enforced by eviction rather than by refusal, because consumers report memory that they are
- * already using. When the total exceeds the limit, one consumer is shed, which means that it must free its memory. The
- * victim is the largest consumer of the lowest priority, and the oldest among equals. Thread-safe.
+ * A memory limit that is shared by many consumers, such as connections, and enforced by eviction. Consumers report
+ * memory that they already use, so a report cannot be refused. Instead, when the total exceeds the limit, a consumer is
+ * evicted ("shed") and must free its memory. The victim is the largest consumer of the lowest priority; among equally
+ * large ones, it is the oldest. Thread-safe.
  */
 public final class SheddingBudget {
     /**
-     * Each priority is guaranteed one eighth of the limit, so that higher priorities cannot starve it. While its
-     * consumers together use no more than that share, consumers of other priorities are evicted first.
+     * Each priority is guaranteed one eighth of the memory limit, so that higher priorities cannot starve it. When
+     * memory must be freed, a priority that uses no more than this share is skipped in favor of the others.
      */
     private static final int SPARED_FRACTION = 8;
 

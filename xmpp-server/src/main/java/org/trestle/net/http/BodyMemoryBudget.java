@@ -3,9 +3,9 @@ package org.trestle.net.http;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Tracks the memory that HTTP request bodies occupy. It enforces a limit only for the requests of authenticated
- * operators. The bodies of other clients count against the node's separate limit for input buffers, so those clients
- * cannot use up the operators' memory. Thread-safe.
+ * Tracks the memory that HTTP request bodies occupy, and limits it for the requests of authenticated operators. The
+ * bodies of other clients are limited elsewhere, by the node's limit on input buffers, so they cannot use up the memory
+ * set aside for operators. Thread-safe.
  */
 final class BodyMemoryBudget {
     /**

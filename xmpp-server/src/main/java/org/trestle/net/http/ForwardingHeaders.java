@@ -125,9 +125,9 @@ final class ForwardingHeaders {
     }
 
     /**
-     * Returns the entry that the proxy at position {@code hop} wrote, where 0 is the nearest proxy. If the list is too
-     * short, it returns the farthest entry, because many proxies replace a header instead of appending to it. Returns
-     * null for an empty list.
+     * Returns the entry of a forwarding header that the proxy at position {@code hop} wrote, where 0 is the nearest
+     * proxy. Returns null if there are no entries. Many proxies replace a header instead of appending to it, so the
+     * list may be too short; the last entry is returned in that case.
      */
     private static @Nullable String at(List<String> entries, int hop) {
         return entries.isEmpty() ? null : entries.get(Math.min(hop, entries.size() - 1));

@@ -35,7 +35,10 @@ import org.trestle.net.buffer.SheddingBudget;
  */
 final class HttpConnection extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger(HttpConnection.class);
-    /** A client must read a response at least this fast, after the grace period of {@link HttpLimits#request}. */
+    /**
+     * The minimum rate at which a client must read a response. The timeout for sending a response is
+     * {@link HttpLimits#request} plus the time that the body takes at this rate.
+     */
     private static final int MIN_READ_BYTES_PER_SECOND = 16 * 1024;
 
     private static final Duration LINGER = Duration.ofSeconds(1);
@@ -56,8 +59,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     private final PipelinedRequestThrottle gate = new PipelinedRequestThrottle(this::wantsInput);
 
     /**
-     * This connection's entry in the node-wide limit on HTTP connections. The connection may be closed if that limit is
-     * exceeded.
+     * Counts this connection against the node-wide limit on the number of HTTP connections. If that limit is exceeded,
+     * this connection may be chosen to be closed.
      */
     private final SheddingBudget.Account slot;
 
@@ -84,8 +87,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Returns the handler that paces the input to the HTTP decoder. It must be added to the pipeline directly before
-     * the decoder.
+     * Returns the handler that holds back input while a request is being answered. The caller must add it to the
+     * pipeline directly before the HTTP decoder.
      */
     PipelinedRequestThrottle gate() {
         return gate;
@@ -103,7 +106,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Returns the number of bytes that the decoder has received since it last emitted a part of a request, and updates
+     * Returns the number of bytes that the HTTP decoder has received but not yet decoded. Also updates their maximum,
      * {@link #largestUndecoded}.
      */
     private long undecodedBytes() {
@@ -115,8 +118,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
     private long bufferedBytes() {
         long undecoded = undecodedBytes();
-        // The estimate assumes the worst case, in which every four bytes of an incomplete request head become one
-        // parsed header field.
+        // Estimate how many header fields the decoder holds for the incomplete request. Assume the worst case, which is
+        // one field for every four bytes received.
         long fields = Math.min(undecoded / 4, LimitedHeaders.MAX_FIELDS);
         long bytes =
                 gate.queuedBytes() + largestUndecoded + 2 * undecoded + fields * IncomingRequest.FIELD_OVERHEAD_BYTES;
@@ -128,8 +131,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Sets the connection's priority for the node's memory and connection limits. It also marks the connection as the
-     * newest of that priority, so that older ones are closed first if there are too many HTTP connections.
+     * Sets the priority that decides which connections are closed first when the node is short of memory or has too
+     * many HTTP connections. Among HTTP connections of equal priority the oldest is closed first, and this call makes
+     * this connection count as the newest.
      */
     private void priority(ChannelHandlerContext context, Priority priority) {
         if (!context.isRemoved()) {
@@ -140,9 +144,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
 
     /**
-     * Returns the callback ({@link HttpRequest#reserve}) that a route runs once the client has authenticated as an
-     * operator. The callback marks the request as an operator's and the connection as authenticated. The connection is
-     * then no longer closed to free memory or connection slots.
+     * Returns the callback ({@link HttpRequest#reserve}) that a request handler runs once the client has authenticated
+     * as an operator. The callback protects the connection from being closed when the node is short of memory or
+     * connections. It also marks the connection as authenticated and the request as an operator's.
      */
     private Runnable reserve(ChannelHandlerContext context, IncomingRequest request) {
         return () -> onLoop(context, () -> {
@@ -230,7 +234,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
                 }));
     }
 
-    /** Returns the route of a request that could only be partly decoded. */
+    /**
+     * Returns the route (request handler) for a malformed request, so that the error response can use that route's
+     * format.
+     */
     private HttpRoute routeOf(HttpObject part) {
         if (part instanceof io.netty.handler.codec.http.HttpRequest head) {
             return server.route(UrlEncoding.rawPath(head.uri()));
@@ -290,7 +297,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         onTransferProgress(context);
     }
 
-    /** Restarts the timeout of a streamed body, which applies to each piece instead of to the whole body. */
+    /**
+     * Restarts the timeout when a streamed body has made progress. The timeout thus limits the gap between two pieces
+     * of the body, not the whole transfer.
+     */
     private void onTransferProgress(ChannelHandlerContext context) {
         peer.ticket().progress();
         setTimeout(context, server.limits().idle());
@@ -340,7 +350,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
             if (answer != null && answer.source() != null) {
                 answer.source().close();
             }
-            return; // The client has left, or has already received a refusal.
+            return; // Discard the response: the client has disconnected or was already sent an error.
         }
         if (answer == null) {
             refuse(
@@ -398,7 +408,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         gate.feed();
     }
 
-    /** Releases the requests that will not be answered. */
+    /**
+     * Frees the memory of all requests that are still being received or are waiting to be handled. They will not be
+     * answered.
+     */
     private void releaseRequests() {
         if (streamed != null) {
             streamed.close();
@@ -458,7 +471,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     private void onTimeout(ChannelHandlerContext context) {
         IncomingRequest current = incoming;
         if (closing == null && streamed != null && !streamed.wantsInput()) {
-            onTransferProgress(context); // The sink is slow, not the client; the sink has its own timeouts.
+            onTransferProgress(context); // The server, not the client, is delaying the upload, so restart the timeout.
         } else if (writing) {
             server.counters().count(HttpEvent.TIMED_OUT);
             guard.abort();

@@ -66,15 +66,17 @@ public record HttpRequest(
                 () -> {});
     }
 
-    /** Returns the client's address, for limits and logs. Access checks must use {@link #peer}. */
+    /**
+     * Returns the client's address, for use in rate limits and logs. Access checks must use {@link #peer} instead,
+     * which also tells whether the address was reported by a proxy.
+     */
     public InetSocketAddress client() {
         return peer.client();
     }
 
     /**
-     * Returns whether the client can be expected to reach {@link #host}, so that it may be used in links and redirects.
-     * The result is false if a proxy has replaced the Host header with an internal address and the client is outside
-     * the private network.
+     * Returns whether {@link #host} may be used in links and redirects. It may not if the client probably cannot reach
+     * it: a proxy has replaced the Host header with an internal address, and the client is outside the private network.
      */
     public boolean hasUsableHost() {
         return peer.path() != ConnectionPeer.Path.PROXY || AddressScope.isUsable(host, peer);

@@ -177,7 +177,10 @@ final class IncomingRequest {
                 : null;
     }
 
-    /** Whether the route recognizes an authenticated client from the body. */
+    /**
+     * Returns whether the part of the body received so far identifies an authenticated client, according to
+     * {@link HttpRoute#isAuthenticated}.
+     */
     boolean isAuthenticated() {
         return content.size() > 0 && route.isAuthenticated(content.toByteArray());
     }
@@ -201,14 +204,15 @@ final class IncomingRequest {
         return true;
     }
 
-    /** Records that an operator sent this request. */
+    /** Records that the client has authenticated as an operator, whose request bodies have their own memory limit. */
     void ofOperator() {
         operator = true;
     }
 
     /**
-     * Returns the memory of this request that counts against the node's limit for input buffers. The body counts twice,
-     * because its array doubles as it grows. The body of an operator's request has a separate limit and is excluded.
+     * Returns how many bytes of this request count against the node's limit for input buffers. The body counts twice
+     * its size, because its array grows by doubling. The body of an operator's request is not counted, because it has a
+     * separate limit.
      */
     long bytes() {
         return headBytes + (operator ? 0 : 2L * content.size());

@@ -26,7 +26,12 @@ final class PipelinedRequestThrottle extends ChannelDuplexHandler {
     private boolean feeding;
     private boolean paused;
 
-    /** @param open whether the connection is ready for more input; call {@link #feed} when that becomes true */
+    /**
+     * Creates the handler for one connection.
+     *
+     * @param open returns whether the connection is ready for more input. Whenever the connection becomes ready again,
+     *     the caller must call {@link #feed}.
+     */
     PipelinedRequestThrottle(BooleanSupplier open) {
         this.open = open;
     }

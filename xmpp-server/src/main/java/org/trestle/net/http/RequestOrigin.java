@@ -6,7 +6,8 @@ import java.util.regex.Pattern;
 import org.trestle.net.peer.ConnectionPeer;
 
 /**
- * The client of a request and the URL that it used, after the reports of trusted proxies have been applied.
+ * Who sent an HTTP request and to which URL. If the request came through a trusted proxy, the values are those from its
+ * forwarding headers.
  *
  * @param secure whether the client itself uses HTTPS
  * @param mayServe whether the request may be served instead of being redirected to HTTPS

@@ -21,8 +21,8 @@ import org.trestle.store.codec.SequencedOperation;
  */
 final class ArchiveFiller {
     /**
-     * The lowest sequence number for the duplicated messages that this class inserts into Trestle's archive. It is far
-     * above the numbers that the server has assigned itself.
+     * The first sequence number for the message copies with which this class fills Trestle's archive. It is far above
+     * the numbers that the server has assigned, so the two cannot collide.
      */
     private static final long FIRST_SEQUENCE = 1L << 40;
 
@@ -87,7 +87,10 @@ final class ArchiveFiller {
         }
     }
 
-    /** Computes the checksum of one of Trestle's records. */
+    /**
+     * An SQL function that computes the checksum of a record in Trestle's archive, so that the inserted copies are
+     * valid.
+     */
     private static final class Checksum extends Function {
         @Override
         protected void xFunc() throws SQLException {

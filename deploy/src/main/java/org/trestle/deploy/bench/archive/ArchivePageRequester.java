@@ -55,7 +55,7 @@ final class ArchivePageRequester implements Conversation {
             }
             delivered.run();
         } else if (XmlTextSearch.sequence(stanza) >= 0) {
-            // Servers may round the time stamps to seconds.
+            // Compare the time stamps in whole seconds, because some servers omit the fraction.
             Instant time = Instant.parse(XmlTextSearch.attribute(stanza.substring(stanza.indexOf("<delay")), "stamp"))
                     .truncatedTo(ChronoUnit.SECONDS);
             if (time.isBefore(previous)) {

@@ -30,7 +30,10 @@ public final class ScramClient {
                 + "</auth>";
     }
 
-    /** Answers the server's text, which ends with {@link #CHALLENGE_END}. */
+    /**
+     * Returns the SASL response, with the client proof, to the server's challenge. {@code challenge} is the received
+     * XML text and must end with {@link #CHALLENGE_END}.
+     */
     public String response(String challenge) throws IOException {
         String encoded = challenge.substring(0, challenge.length() - CHALLENGE_END.length());
         String serverFirst = new String(

@@ -30,7 +30,7 @@ final class Meeting implements Conversation {
     private Runnable delivered = () -> {};
     private int step;
     private long sequence;
-    /** One bit for each participant that has not received the current stanza. */
+    /** A bit mask of the participants that have not yet received the stanza in flight. */
     private int awaited;
     /**
      * The index of the participant whose join is in progress, or -1 if there is none. The join ends when the
@@ -49,8 +49,8 @@ final class Meeting implements Conversation {
         this.focus = focus;
         this.participants = participants;
         this.failures = failures;
-        // Each room starts at a different position in the stanza sequence MIX, so that the rooms' joins do not
-        // coincide.
+        // Start each room at a different position in MIX, the repeating sequence of stanza types. Otherwise the
+        // participants of all rooms would rejoin at the same time.
         int offset = number % MIX.length();
         this.step = MIX.charAt(offset) == 'J' ? offset + 1 : offset;
     }

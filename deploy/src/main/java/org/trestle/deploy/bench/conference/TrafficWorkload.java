@@ -15,7 +15,10 @@ import org.trestle.deploy.bench.client.TrafficMeasurement;
 import org.trestle.deploy.bench.server.TrestleXmppServer;
 import org.trestle.deploy.bench.server.XmppBenchmarkServer;
 
-/** Measures a kind of traffic at a light rate, at saturation, and with ten times as many conversations. */
+/**
+ * The base class of the chat and meeting workloads. It measures a server at a low message rate and at saturation. For
+ * Trestle, it can then measure again with ten times as many chats or meetings.
+ */
 abstract class TrafficWorkload implements Workload<XmppBenchmarkServer> {
     private static final int LIGHT_RATE = 300;
     private static final int GROWTH_FACTOR = 10;

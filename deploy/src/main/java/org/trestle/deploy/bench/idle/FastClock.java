@@ -29,7 +29,8 @@ final class FastClock {
                 // the accelerated clock but wait for it on the real clock.
                 "FAKETIME_FORCE_MONOTONIC_FIX",
                 "1",
-                // This makes Netty wait on a timerfd instead of in epoll_pwait2, which libfaketime does not intercept.
+                // Make Netty wait for timeouts on a timerfd. By default it uses epoll_pwait2, which libfaketime does
+                // not accelerate.
                 "TRESTLE_JAVA_OPTS",
                 "-Dio.netty.channel.epoll.epollWaitThreshold=0 "
                         + System.getenv().getOrDefault("TRESTLE_JAVA_OPTS", ""));

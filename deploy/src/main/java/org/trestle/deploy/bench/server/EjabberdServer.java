@@ -122,8 +122,8 @@ public final class EjabberdServer implements XmppBenchmarkServer {
     }
 
     /**
-     * Returns the configuration text for federation: the server-to-server listener, which must end the list of
-     * listeners, and a top-level option. The text is empty if federation is off.
+     * Returns the ejabberd configuration for federation, or an empty string if federation is off. The text must be
+     * placed at the end of the list of listeners, because it adds a listener and then sets a top-level option.
      */
     private String federationOptions() {
         return settings.federates()
@@ -133,8 +133,8 @@ public final class EjabberdServer implements XmppBenchmarkServer {
     }
 
     /**
-     * Returns the configuration text for message archives: {@code mod_mam}, which must end the list of modules, and any
-     * top-level SQL options. The text is empty if archives are off.
+     * Returns the ejabberd configuration for message archives, or an empty string if archives are off. The text must be
+     * placed at the end of the list of modules, because it adds {@code mod_mam} and may then set top-level SQL options.
      */
     private String archiveOptions() {
         return switch (settings.archives()) {
@@ -184,8 +184,9 @@ public final class EjabberdServer implements XmppBenchmarkServer {
     }
 
     /**
-     * Returns the Erlang expression that stores all accounts with the same SCRAM keys, which is much faster than
-     * registering each. It then listens on a port, to signal that the server is ready.
+     * Returns an Erlang expression that creates all accounts. It writes the same SCRAM keys directly into the database
+     * for each account, which is much faster than registering them. The expression then opens a TCP port, which tells
+     * the benchmark that the server is ready.
      */
     private String createAccounts() {
         String names =

@@ -5,10 +5,10 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * The settings that differ between the benchmarks.
+ * The server settings that differ between the benchmarks.
  *
- * @param singleAddress whether the server must accept clients without TLS that all come from one address. Such a server
- *     also has the {@link RosterAccounts}.
+ * @param singleAddress whether the server must accept many plaintext clients from a single IP address. Such a server
+ *     also has the accounts with rosters ({@link RosterAccounts}).
  * @param archives whether and where the server archives messages between accounts (XEP-0313)
  * @param site 1 or 2 for the two servers that federate with each other, or 0 for a server without federation
  */

@@ -71,7 +71,10 @@ public interface XmppBenchmarkServer extends BenchmarkServer {
         return components();
     }
 
-    /** Returns whether the server is measured with all kinds of traffic, rather than only client to client. */
+    /**
+     * Returns whether all workloads run on this server. If false, the server is measured only with messages from client
+     * to client.
+     */
     default boolean takesAllTraffic() {
         return true;
     }

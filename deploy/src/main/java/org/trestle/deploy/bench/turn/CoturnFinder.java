@@ -10,8 +10,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Finds the coturn installations to measure. Each executable is used once regardless of its name, even if two have the
- * same version.
+ * Finds the coturn installations to measure. An executable that is reachable under several paths is measured once.
+ * Different executables are all measured, even if they have the same version.
  */
 final class CoturnFinder {
     private static final String PROGRAM = "turnserver";

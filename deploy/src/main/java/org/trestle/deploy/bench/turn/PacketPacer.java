@@ -12,8 +12,9 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends single packets at a steady rate. It polls a socket that is always writable, so the event loop never sleeps and
- * neither timer nor wake-up latency affects the measurement. Used only on the load generator's event loop.
+ * Sends single packets at a steady rate. To keep the event loop from sleeping, it registers a socket that is always
+ * writable, and sends the due packets on each of its events. Timer and wake-up latency therefore do not affect the
+ * measurement. Used only on the load generator's event loop.
  */
 final class PacketPacer implements EpollIoHandle {
 
@@ -33,7 +34,7 @@ final class PacketPacer implements EpollIoHandle {
         this.packet = packet;
     }
 
-    /** Starts immediately. {@code packet} sends one packet. */
+    /** Creates a pacer and starts it immediately. The pacer runs {@code packet} each time a packet is due. */
     static PacketPacer start(IoEventLoop loop, int packetsPerSecond, Runnable packet) {
         PacketPacer pacer = new PacketPacer(packetsPerSecond, packet);
         loop.register(pacer).addListener(done -> {

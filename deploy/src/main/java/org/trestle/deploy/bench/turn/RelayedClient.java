@@ -162,8 +162,8 @@ final class RelayedClient {
         }
         StunMessage stun = new StunMessage();
         if (!stun.read(message)) {
-            // The packet is not STUN. It is late media for an earlier workload, in which a peer used this socket's
-            // port.
+            // Count the packet as unexpected, because it is neither ChannelData nor STUN. It can be late media from an
+            // earlier workload, in which a peer's socket had the same port number.
             load.stray();
         } else if (stun.transactionLow() == transaction) {
             answered(stun);

@@ -49,17 +49,19 @@ final class TurnLoad implements AutoCloseable {
     private @Nullable PacketPacer pacer;
 
     /**
-     * The traffic pattern.
+     * The traffic pattern that the load generator sends.
      *
-     * @param window the packets in flight in each direction that is used
-     * @param burst the number of consecutive packets of one client
+     * @param window the number of packets in flight in each enabled direction
+     * @param burst the number of packets that one client sends in a row
      * @param size the payload size in bytes, at least 24
      */
     record Shape(int window, int burst, int size, boolean toPeer, boolean toClient) {}
 
     /**
-     * @param runs whether the kernel coalesces consecutive datagrams of one client (UDP segmentation), as network cards
-     *     do for bursts
+     * Creates a load generator with its own event loop.
+     *
+     * @param runs whether consecutive datagrams of one client are passed to the kernel as one message (UDP segmentation
+     *     offload). This simulates a network card that coalesces bursts.
      */
     TurnLoad(boolean runs) {
         this.runs = runs;
@@ -125,7 +127,7 @@ final class TurnLoad implements AutoCloseable {
         }
     }
 
-    /** Counts an unexpected packet. */
+    /** Counts a packet that is neither STUN nor ChannelData, and fails the measurement if there are too many. */
     void stray() {
         if (++strays > MAX_STRAY_PACKETS) {
             failed("the server sent data that is neither STUN nor ChannelData");
@@ -136,7 +138,7 @@ final class TurnLoad implements AutoCloseable {
         setUp.completeExceptionally(new IOException(reason));
     }
 
-    /** Starts sending, and continues until the generator is closed. */
+    /** Starts sending packets in the given traffic pattern, and continues until this load generator is closed. */
     void start(Shape newShape) throws IOException {
         on(() -> {
             shape = newShape;
@@ -228,7 +230,10 @@ final class TurnLoad implements AutoCloseable {
         }
     }
 
-    /** Treats the packets in flight as lost if none has arrived since the last check. */
+    /**
+     * Restarts the traffic if no packet has arrived since the previous call. The packets in flight are then considered
+     * lost, and new ones are sent in their place.
+     */
     private void recover() {
         if (delivered.get() == seen) {
             inFlight = 0;

@@ -22,8 +22,8 @@ final class ClientWebSocketFrames {
     private ClientWebSocketFrames() {}
 
     /**
-     * Returns a frame with one element, adding the namespace that a stream would supply. Empty text gives an empty
-     * buffer.
+     * Returns a WebSocket text frame that contains one XML element, or an empty buffer if {@code element} is empty. A
+     * stanza gets the namespace {@code jabber:client}, because over WebSocket it cannot inherit one from the stream.
      */
     static ByteBuf text(ByteBufAllocator allocator, String element) {
         return element.isEmpty()

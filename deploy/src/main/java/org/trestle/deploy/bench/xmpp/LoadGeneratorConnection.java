@@ -186,7 +186,7 @@ final class LoadGeneratorConnection extends ChannelInboundHandlerAdapter {
         int last = in.writerIndex();
         for (int i = in.readerIndex(); i < last; i++) {
             if (matching == 0) {
-                i = in.indexOf(i, last, end[0]); // indexOf compares eight bytes at a time.
+                i = in.indexOf(i, last, end[0]); // Skip ahead with indexOf, which is faster than this loop.
                 if (i < 0) {
                     break;
                 }

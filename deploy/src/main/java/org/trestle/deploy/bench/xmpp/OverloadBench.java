@@ -72,8 +72,11 @@ public final class OverloadBench {
     }
 
     /**
-     * @param fencings log lines in which a node fenced itself or declared another one lost
-     * @param disconnected established clients that lost their connection
+     * The result of the benchmark: the phases before, during and after the overload, and the damage that the overload
+     * caused.
+     *
+     * @param fencings the log lines in which a node fenced itself or declared another node lost
+     * @param disconnected the number of previously logged-in clients that lost their connection
      */
     record Result(Phase before, Phase overload, Phase after, List<String> fencings, long disconnected) {
         /**

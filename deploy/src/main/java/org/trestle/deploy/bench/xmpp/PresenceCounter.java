@@ -27,7 +27,7 @@ final class PresenceCounter {
      * Records that {@code receiver} has seen {@code from} become available. Duplicates and a user's own presence are
      * ignored.
      */
-    @SuppressWarnings("NonAtomicVolatileUpdate") // Only one thread writes.
+    @SuppressWarnings("NonAtomicVolatileUpdate") // Only the load generator's thread updates the volatile count.
     void arrived(int receiver, String from) {
         int sender = from.startsWith("f") ? Integer.parseInt(from, 1, from.length(), 10) : receiver;
         int pair = receiver * RosterAccounts.COUNT + sender;

@@ -17,7 +17,10 @@ import org.trestle.deploy.bench.server.XmppBenchmarkServer;
  */
 final class RoomJoinWorkload implements Workload<XmppBenchmarkServer> {
     private static final int OCCUPANTS = 500;
-    /** The number of presences to deliver. The room's creator has already joined. */
+    /**
+     * The total number of presence stanzas that the server must deliver while the users join. It excludes the join of
+     * the room's creator, which precedes the measurement.
+     */
     private static final long PRESENCES = (OCCUPANTS - 1L) * (OCCUPANTS + 1);
 
     private static final int PERIOD_MICROS = 20_000;
@@ -82,7 +85,7 @@ final class RoomJoinWorkload implements Workload<XmppBenchmarkServer> {
             room.occupants().get(i).write(room.leaving(i));
         }
         counter.silence();
-        room.occupants().get(0).write(" "); // Keeps the server from pinging this client after two idle minutes.
+        room.occupants().get(0).write(" "); // A whitespace keepalive, so that the server does not ping this client.
         return micros;
     }
 

@@ -9,7 +9,7 @@ final class WarmUpRuns {
     private static final int SECONDS = 60;
     private static final double IMPROVEMENT_THRESHOLD = 0.95;
 
-    /** Runs the workload once at full speed and returns its CPU time. */
+    /** The workload that is repeated. Each call runs it once and returns the CPU time that the server used. */
     interface Once {
         double cpuMicros() throws IOException;
     }
@@ -17,8 +17,9 @@ final class WarmUpRuns {
     private WarmUpRuns() {}
 
     /**
-     * Repeats the workload until three consecutive runs are no cheaper than earlier ones, or until the timeout. Returns
-     * the number of runs.
+     * Repeats the workload until its CPU time stops falling, and returns the number of runs. The warm-up ends when
+     * three runs in a row were not clearly cheaper than the best earlier run, but takes at least {@link #MIN_RUNS}
+     * runs. It also ends after {@link #SECONDS} seconds.
      */
     static int run(Once once) throws IOException {
         long late = System.nanoTime() + TimeUnit.SECONDS.toNanos(SECONDS);

@@ -181,7 +181,10 @@ final class XmppLoad implements AutoCloseable {
                 CompletableFuture.allOf(ends.toArray(CompletableFuture[]::new)), "the end", END_SECONDS);
     }
 
-    /** Releases all connections. A server that is slow to close its streams does not invalidate the measurement. */
+    /**
+     * Closes all connections and stops the event loop. If the server does not close its streams in time, they are
+     * closed from this side and no error is reported, because the measurement is already complete.
+     */
     @Override
     public void close() {
         try {
