@@ -134,8 +134,7 @@ final class SessionShedder {
         } else {
             endpoint.stream().drop();
         }
-        endpoint.memory()
-                .newStream(); // Stop counting the closed stream's buffers as the endpoint's memory.
+        endpoint.memory().newStream(); // Stop counting the closed stream's buffers as the endpoint's memory.
     }
 
     /**

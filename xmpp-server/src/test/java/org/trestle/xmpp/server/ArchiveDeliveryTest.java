@@ -154,6 +154,56 @@ final class ArchiveDeliveryTest extends ArchiveFixture {
     }
 
     @Test
+    void aMessageForASessionThatIsReplacedBeforeItsNodeIsLostReachesTheNewSession() throws Exception {
+        cluster.kill(cluster.node(1));
+        alice.chat(bob.jid, "in flight").expectNothing();
+        Peer again = cluster.node(2).client("bob", "b").available(0);
+        cluster.declareLost(cluster.node(1));
+        again.expectMessage("in flight");
+        again.expectNothing();
+    }
+
+    @Test
+    void aMessageThatAFencedNodeAppliesIsStoredOffline() throws Exception {
+        TestCluster.Node fenced = cluster.node(1);
+        cluster.log().cut(fenced.id, true);
+        alice.chat(bob.jid, "in flight").expectNothing();
+        cluster.log().lag(fenced.id, true);
+        cluster.log().cut(fenced.id, false);
+        cluster.log().stall(fenced.id);
+        fenced.serve(false);
+        cluster.settle();
+
+        // The partition heals before the leader declares the node lost, so the node itself unbinds the ended session.
+        cluster.log().lag(fenced.id, false);
+        cluster.log().release(fenced.id);
+        cluster.settle();
+        assertEquals(List.of(), fenced.directory.bindings(BOB));
+
+        // The sender's node asks for the applied index before it has learned of the new epoch.
+        cluster.log().lag(cluster.node(0).id, true);
+        fenced.recover();
+        cluster.timers.advance(Duration.ofMillis(100));
+        cluster.settle();
+        cluster.log().lag(cluster.node(0).id, false);
+        cluster.settleAll();
+
+        Peer again = cluster.node(2).client("bob", "b").available(0);
+        again.expectMessage("in flight");
+        again.expectNothing();
+    }
+
+    @Test
+    void aDeliveredMessageIsNotRoutedAgainWhenItsSessionEndsAndItsNodeStops() throws Exception {
+        alice.chat(bob.jid, "received");
+        bob.expectMessage("received");
+        bobLeaves();
+        loseNode(1);
+        cluster.settleAll();
+        cluster.node(2).client("bob", "b").available(0).expectNothing();
+    }
+
+    @Test
     void aMessageWhoseRecipientLeavesBeforeTheCommitIsStoredOffline() throws Exception {
         cluster.log().stall(cluster.node(0).id);
         alice.chat(bob.jid, "late");

@@ -84,7 +84,9 @@ final class SharedLog {
                 cut.add(node);
             } else {
                 cut.remove(node);
-                catchUp(node);
+                if (!lagging.contains(node)) {
+                    catchUp(node);
+                }
             }
             complete();
         }

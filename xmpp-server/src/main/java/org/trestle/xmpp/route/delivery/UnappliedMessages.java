@@ -4,8 +4,10 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.Set;
@@ -24,12 +26,13 @@ import org.trestle.xmpp.stanza.Message;
 
 /**
  * Retains the archived messages that this node has submitted to the Raft log for sessions on other nodes, until those
- * nodes confirm that they have applied the log entries. If such a session is lost with its node, its messages are
- * routed again, to another session or to offline storage. {@link ReturnedStanzaHandler} does the same for messages that
- * are sent directly. Thread-safe.
+ * nodes confirm that they have applied the log entries. A node that has applied an entry while serving is responsible
+ * for its message, even if the session has ended. If the node is lost or fenced before it confirms, the messages of its
+ * ended sessions are routed again, to another session or to offline storage. {@link ReturnedStanzaHandler} does the same
+ * for messages that are sent directly. Thread-safe.
  */
 final class UnappliedMessages implements Directory.Listener, AutoCloseable {
-    private static final String SUBJECT = "applied-index";
+    private static final String SUBJECT = "applied-range";
     private static final Duration CONFIRMATION_INTERVAL = Duration.ofMillis(50);
 
     /** Messages beyond this limit are not retained. Their recipients still find them in the archive. */
@@ -43,6 +46,9 @@ final class UnappliedMessages implements Directory.Listener, AutoCloseable {
         /** The session's node, or null after that node has failed. */
         @Nullable
         NodeId node;
+
+        /** Whether the session has been removed from the session directory. */
+        boolean hasEnded;
     }
 
     private final Cluster cluster;
@@ -57,17 +63,25 @@ final class UnappliedMessages implements Directory.Listener, AutoCloseable {
 
     private long bytes;
 
+    /** The applied log index at the moment when this node's previous epoch ended, or 0. */
+    private volatile long ownEpochEndIndex;
+
     UnappliedMessages(Cluster cluster, Timers timers, FailoverRouting failover) {
         this.cluster = cluster;
         this.timers = timers;
         this.failover = failover;
         this.subscription = cluster.directory().listen(this);
-        cluster.rpc().register(SUBJECT, request -> appliedIndex());
+        cluster.rpc().register(SUBJECT, request -> confirmedRange());
     }
 
-    private CompletionStage<byte[]> appliedIndex() {
+    /**
+     * Returns the log entries whose messages this node has handled: those after the end of its previous epoch, up to its
+     * applied index. It may have applied earlier entries while it was fenced, without delivering their messages.
+     */
+    private CompletionStage<byte[]> confirmedRange() {
         return cluster.hasValidLease()
-                ? CompletableFuture.completedFuture(ByteBuffer.allocate(Long.BYTES)
+                ? CompletableFuture.completedFuture(ByteBuffer.allocate(2 * Long.BYTES)
+                        .putLong(ownEpochEndIndex)
                         .putLong(cluster.directory().appliedIndex())
                         .array())
                 : CompletableFuture.failedFuture(new ClusterUnavailableException("this node has no valid lease"));
@@ -88,32 +102,43 @@ final class UnappliedMessages implements Directory.Listener, AutoCloseable {
         }
     }
 
+    /** Polls a node until it has confirmed all messages for its sessions. */
     private void pollLater(NodeId node) {
         timers.after(
                 CONFIRMATION_INTERVAL,
-                () -> cluster.rpc()
-                        .call(node, SUBJECT, new byte[0])
-                        .whenComplete((reply, failed) -> confirm(
-                                node, failed == null ? ByteBuffer.wrap(reply).getLong() : 0)));
+                () -> requestConfirmation(node).thenRun(() -> {
+                    synchronized (lock) {
+                        if (bySession.values().stream().anyMatch(session -> node.equals(session.node))) {
+                            pollLater(node);
+                        } else {
+                            polled.remove(node);
+                        }
+                    }
+                }));
     }
 
-    private void confirm(NodeId node, long applied) {
+    /** Discards the messages that a node confirms. The stage completes normally even if the node does not answer. */
+    private CompletionStage<?> requestConfirmation(NodeId node) {
+        return cluster.rpc()
+                .call(node, SUBJECT, new byte[0])
+                .thenAccept(reply -> {
+                    ByteBuffer range = ByteBuffer.wrap(reply);
+                    confirm(node, range.getLong(), range.getLong());
+                })
+                .exceptionally(unreachable -> null);
+    }
+
+    private void confirm(NodeId node, long epochEndIndex, long appliedIndex) {
         synchronized (lock) {
-            boolean more = false;
             for (SessionMessages session : bySession.values()) {
-                if (node.equals(session.node)) {
-                    while (!session.messages.isEmpty() && session.messages.element().index <= applied) {
-                        bytes -= session.messages.remove().message.footprint();
-                    }
-                    more |= !session.messages.isEmpty();
+                while (node.equals(session.node)
+                        && !session.messages.isEmpty()
+                        && session.messages.element().index > epochEndIndex
+                        && session.messages.element().index <= appliedIndex) {
+                    bytes -= session.messages.remove().message.footprint();
                 }
             }
             bySession.values().removeIf(session -> session.messages.isEmpty());
-            if (more) {
-                pollLater(node);
-            } else {
-                polled.remove(node);
-            }
         }
     }
 
@@ -133,25 +158,57 @@ final class UnappliedMessages implements Directory.Listener, AutoCloseable {
      */
     @Override
     public void moved(Binding before, Binding after) {
-        remove(before);
+        remove(before.session());
     }
 
     @Override
     public void unbound(Binding binding, Directory.Cause cause) {
-        SessionMessages session = remove(binding);
-        // Reroute only if the session's node was lost. A running node reroutes the messages of its ended sessions
-        // itself.
-        if (session != null && (binding.waiting() || cause == Directory.Cause.NODE_LOST)) {
+        if (binding.waiting() || cause == Directory.Cause.NODE_LOST) {
+            reroute(binding.session());
+            return;
+        }
+        // The session's node may be unreachable or fenced although it has not been declared lost yet, so the messages
+        // stay here until it confirms them.
+        synchronized (lock) {
+            SessionMessages session = bySession.get(binding.session());
+            if (session == null) {
+                return;
+            }
+            session.hasEnded = true;
+        }
+        // Ask at once: a node that is shutting down ends its sessions, and stops answering soon afterwards.
+        cluster.bus().loop().execute(() -> requestConfirmation(binding.node()));
+    }
+
+    @Override
+    public void nodeLost(NodeId node) {
+        if (node.equals(cluster.self())) {
+            ownEpochEndIndex = cluster.directory().appliedIndex();
+        }
+        List<String> ended = new ArrayList<>();
+        synchronized (lock) {
+            bySession.forEach((id, session) -> {
+                if (session.hasEnded && node.equals(session.node)) {
+                    ended.add(id);
+                }
+            });
+        }
+        ended.forEach(this::reroute);
+    }
+
+    private void reroute(String sessionId) {
+        SessionMessages session = remove(sessionId);
+        if (session != null) {
             cluster.bus()
                     .loop()
-                    .execute(() -> session.messages.forEach(each -> failover.rerouteUnacknowledged(
-                            each.message, false, each.at, each.index, binding.session())));
+                    .execute(() -> session.messages.forEach(each ->
+                            failover.rerouteUnacknowledged(each.message, false, each.at, each.index, sessionId)));
         }
     }
 
-    private @Nullable SessionMessages remove(Binding binding) {
+    private @Nullable SessionMessages remove(String sessionId) {
         synchronized (lock) {
-            SessionMessages session = bySession.remove(binding.session());
+            SessionMessages session = bySession.remove(sessionId);
             if (session != null) {
                 session.messages.forEach(each -> bytes -= each.message.footprint());
             }
