@@ -14,12 +14,15 @@ package org.trestle.cluster.api;
 public record Binding(
         String account, String resource, NodeId node, String session, byte[] attributes, long index, boolean waiting) {
 
-    /** Creates a binding that has a live stream. */
+    /** Creates the binding of a session that has a connected stream and does not await resumption. */
     public Binding(String account, String resource, NodeId node, String session, byte[] attributes, long index) {
         this(account, resource, node, session, attributes, index, false);
     }
 
-    /** Returns a copy of this binding for the same session on node {@code other}. */
+    /**
+     * Returns a copy of this binding for the same session on node {@code other}. {@code waits} tells whether the
+     * session awaits resumption there.
+     */
     public Binding at(NodeId other, boolean waits) {
         return new Binding(account, resource, other, session, attributes, index, waits);
     }

@@ -13,9 +13,9 @@ public interface Cluster {
     int LEVEL_COMPONENT_RECEIPTS = 3;
 
     /**
-     * The first feature level (cluster protocol version) at which a standby node announces that it accepts session
-     * replicas, keeps the sessions that await resumption when it starts a new epoch, and answers repeated requests for
-     * the same session.
+     * The feature level (cluster protocol version) that adds three behaviors to standby nodes, which store replicas of
+     * other nodes' sessions. A standby announces that it accepts replicas. It keeps the sessions that await resumption
+     * when it starts a new epoch. It also answers repeated requests for the same session.
      */
     int LEVEL_DURABLE_STANDBY = 4;
 

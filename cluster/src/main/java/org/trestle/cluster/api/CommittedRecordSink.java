@@ -13,22 +13,23 @@ public interface CommittedRecordSink {
     CommittedRecordSink NONE = (index, head, records) -> {};
 
     /**
-     * Receives the records of one applied change. Runs on the apply thread, after the change is visible in the tables
-     * and before their watchers are notified. It may wait in order to apply backpressure.
+     * Receives the records (bulk data) that one applied change carries. Runs on the apply thread, after the change is
+     * visible in the tables and before the table watchers are notified. The method may block in order to apply
+     * backpressure.
      *
-     * @param head the head after the last of these records
+     * @param head the position (sequence number and time) of the last of these records
      */
     void applied(long index, StoreRecordSequenceHead head, List<byte[]> records);
 
     /**
-     * Reports that the position of the latest record has changed although no records were delivered. This happens when
-     * a snapshot is installed or the node switches to another log. Runs on the apply thread.
+     * Called when the position of the latest record has changed to {@code head} although this sink received no records.
+     * This happens when the node installs a snapshot or switches to another Raft log. Runs on the apply thread.
      */
     default void headReplaced(@Nullable StoreRecordSequenceHead head) {}
 
     /**
-     * Reports that this node is about to leave its cluster. If it does leave, it keeps its records up to position
-     * {@code current}, and its record sequence continues from position {@code next}. May block.
+     * Called when this node is about to leave its cluster. If the node does leave, it keeps its stored records up to
+     * position {@code current}, and numbers new records from position {@code next} on. May block.
      */
     default void forking(StoreRecordSequenceHead current, StoreRecordSequenceHead next) throws IOException {}
 

@@ -17,7 +17,7 @@ public interface Directory {
     enum Cause {
         /** The session or component connection was closed. */
         CLOSED,
-        /** A later bind of the same full JID replaced it. */
+        /** The entry was replaced because another session bound the same full JID. */
         REPLACED,
         /** The entry's node was declared lost or started a new epoch. */
         NODE_LOST

@@ -64,7 +64,10 @@ public interface Membership {
     CompletionStage<Void> evacuate(
             boolean force, Supplier<CompletionStage<Void>> stopServing, Consumer<String> progress);
 
-    /** Leaves the cluster, for a node that already refuses connections. */
+    /**
+     * Leaves the cluster. This overload is for a node that already refuses client connections, so it takes no callback
+     * to stop serving.
+     */
     default CompletionStage<Void> evacuate(boolean force, Consumer<String> progress) {
         return evacuate(force, () -> CompletableFuture.completedFuture(null), progress);
     }

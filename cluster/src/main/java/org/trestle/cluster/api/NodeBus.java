@@ -35,17 +35,18 @@ public interface NodeBus {
     }
 
     /**
-     * A frame that was returned to its sender.
+     * A frame that the bus hands back to its sender because delivery could not be confirmed.
      *
      * @param node the destination
-     * @param frame must not be retained
-     * @param at when it was sent
-     * @param position the log index that this node had applied when it was sent
-     * @param acknowledged whether the destination acknowledged it shortly before it was lost, possibly too late to deliver it
+     * @param frame the frame's bytes, which the handler must not retain
+     * @param at when the frame was sent
+     * @param position the log index that this node had applied when the frame was sent
+     * @param acknowledged whether the destination had acknowledged the frame. The destination was lost shortly
+     *     afterwards, possibly before it delivered the frame
      */
     record ReturnedFrame(NodeId node, ByteBuf frame, Instant at, long position, boolean acknowledged) {
 
-        /** Creates a returned frame that the destination did not acknowledge. */
+        /** Creates a {@code ReturnedFrame} for a frame that the destination never acknowledged. */
         public ReturnedFrame(NodeId node, ByteBuf frame, Instant at, long position) {
             this(node, frame, at, position, false);
         }
@@ -66,7 +67,10 @@ public interface NodeBus {
         return true;
     }
 
-    /** Like {@link #send}, but a frame that cannot be sent now is queued until it is sent or returned. */
+    /**
+     * Like {@link #send}, but queues a frame that cannot be sent now. The frame is later either sent or passed to the
+     * {@link #onReturned} handler as undeliverable.
+     */
     SendResult sendOrQueue(NodeId node, ByteBuf frame);
 
     /**
@@ -99,8 +103,8 @@ public interface NodeBus {
     default void returnFramesNow() {}
 
     /**
-     * Returns whether a node was just lost and some event loop has not yet taken back the unacknowledged frames that it
-     * sent to that node.
+     * Returns whether frames may still be on their way to the {@link #onReturned} handler. This is true from the loss
+     * of a node until every event loop has checked for unacknowledged frames that it sent to that node.
      */
     default boolean hasPendingReturns() {
         return false;
@@ -124,9 +128,9 @@ public interface NodeBus {
     void receive(BiConsumer<NodeId, ByteBuf> receiver);
 
     /**
-     * Sets the only receiver of late frames, which are frames that this node reads after their sender was declared
-     * lost.  When it is called, this node's own frames to the lost node have already gone to the {@link #onReturned}
-     * handler.
+     * Sets the only receiver of late frames. A frame is late if this node reads it after its sender was declared lost.
+     * Before the receiver is called, the frames that this node sent to the lost node have been passed to the
+     * {@link #onReturned} handler.
      */
     default void receiveLate(BiConsumer<NodeId, ByteBuf> receiver) {}
 

@@ -17,7 +17,10 @@ public record NodeId(String value) implements Comparable<NodeId> {
         }
     }
 
-    /** Avoids a regular expression, because this runs for every member at every log entry. */
+    /**
+     * Returns whether the text is a valid node ID. The check avoids a regular expression, because it runs for every
+     * member at every log entry.
+     */
     private static boolean isValid(String value) {
         boolean has = value.length() == 16;
         for (int i = 0; has && i < value.length(); i++) {

@@ -53,9 +53,9 @@ public interface StandbyAssignment {
     CompletionStage<Void> setAcceptsReplicas(boolean now);
 
     /**
-     * Returns whether this node can stop without leaving sessions unreplicated. Each node must have finished
-     * replicating its sessions to a standby other than this node. Nodes for which no other standby is possible are
-     * ignored.
+     * Returns whether this node can stop without leaving any session unreplicated. That is the case when every node has
+     * finished replicating its sessions to a standby other than this node. A node whose only possible standby is this
+     * node is ignored.
      */
     default boolean isDispensable() {
         return true;

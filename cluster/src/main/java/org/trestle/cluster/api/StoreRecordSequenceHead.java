@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StoreRecordSequenceHead {
     /**
-     * The replicated table that stores this position of the latest record, as well as the rows with which the nodes
-     * coordinate their record stores.
+     * The name of the replicated table that stores the position of the latest record. The table also holds the rows
+     * that the nodes use to coordinate their record stores.
      */
     public static final String TABLE = ".store";
 
@@ -47,7 +47,10 @@ public final class StoreRecordSequenceHead {
                 value.getLong(SEED_BYTES + Long.BYTES));
     }
 
-    /** Returns the secret random bytes that were chosen with the first record. The caller must not modify them. */
+    /**
+     * Returns the secret random bytes of this record sequence, which were generated when its first record was written.
+     * The caller must not modify the array.
+     */
     public byte[] seed() {
         return seed;
     }
@@ -61,9 +64,9 @@ public final class StoreRecordSequenceHead {
     }
 
     /**
-     * Returns the head of a new record sequence with the ID {@code history}, for a node that leaves its cluster. The
-     * sequence number jumps far ahead, so that it cannot collide with records that the node still applies while it is
-     * leaving.
+     * Returns the starting position of a new record sequence with the ID {@code history}, for a node that leaves its
+     * cluster. The new sequence number is far ahead of the current one. The node may still apply records of the old
+     * cluster while it leaves, and the gap keeps their numbers from colliding with the new sequence.
      */
     public StoreRecordSequenceHead fork(long history) {
         byte[] forked = seed.clone();
@@ -81,7 +84,10 @@ public final class StoreRecordSequenceHead {
         return time;
     }
 
-    /** Returns the head after {@code count} more records that were submitted at {@code submitted}. */
+    /**
+     * Returns the position that follows this one after {@code count} more records, which were submitted at time
+     * {@code submitted}.
+     */
     public StoreRecordSequenceHead advance(int count, long submitted) {
         return new StoreRecordSequenceHead(seed, sequence + count, Math.max(time, submitted));
     }

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TableCatalog {
     private static final Map<String, TableKind> KINDS = Map.ofEntries(
-            // The cluster and its nodes.
+            // Tables that describe the cluster and its nodes.
             Map.entry("cluster", LIVE_STATE),
             Map.entry(".staged", LIVE_STATE),
             Map.entry(StoreRecordSequenceHead.TABLE, LIVE_STATE),
@@ -25,8 +25,9 @@ public final class TableCatalog {
             Map.entry(".migrations", DURABLE_STATE),
             Map.entry("settings", CONFIGURATION),
             Map.entry("store-limits", CONFIGURATION),
-            // The connection to the external database of the record store is not backed up. A backup already contains
-            // the records themselves, and a restored cluster must not write to the original cluster's database.
+            // This table holds the connection settings of the external database in which records (bulk data) are
+            // stored. It is not backed up: a backup contains the records themselves, and a restored cluster must not
+            // write to the original cluster's database.
             Map.entry("store-database", LIVE_STATE),
             Map.entry("domains", CONFIGURATION),
             Map.entry("older-api", CONFIGURATION),
@@ -36,14 +37,14 @@ public final class TableCatalog {
             Map.entry(".acme", DURABLE_STATE),
             Map.entry(".acme-challenges", LIVE_STATE),
 
-            // Operators and call bridges.
+            // Tables of operator accounts and call bridges.
             Map.entry("operators", CONFIGURATION),
             Map.entry("operators.ssh", CONFIGURATION),
             Map.entry(".page-sessions", LIVE_STATE),
             Map.entry("callbridges", CONFIGURATION),
             Map.entry("callbridge-grants", CONFIGURATION),
 
-            // Accounts.
+            // Tables of user accounts and their data.
             Map.entry(".auth", CONFIGURATION),
             Map.entry("users", CONFIGURATION),
             Map.entry(".deleted-names", DURABLE_STATE),
@@ -64,8 +65,8 @@ public final class TableCatalog {
             Map.entry("archive-senders", LIVE_STATE),
             Map.entry("of-account.reserved-addresses", LIVE_STATE),
 
-            // Publish-subscribe tables. Those of kind DURABLE_STATE are indexes of data that is kept in the record
-            // store.
+            // Publish-subscribe tables. The DURABLE_STATE tables among them are indexes; the data itself is stored
+            // outside the replicated state, in the record store.
             Map.entry("pubsub-nodes", DURABLE_STATE),
             Map.entry("of-account.pubsub-members", DURABLE_STATE),
             Map.entry("of-account.avatar", DURABLE_STATE),
@@ -80,17 +81,17 @@ public final class TableCatalog {
             Map.entry("room-events", DURABLE_STATE),
             Map.entry("room-occupants", LIVE_STATE),
 
-            // Federation.
+            // Tables for federation with other XMPP servers.
             Map.entry("federation", CONFIGURATION),
             Map.entry("federation-links", LIVE_STATE),
-            // Spaces and their calls.
+            // Tables of spaces (persistent meeting rooms) and the calls in them.
             Map.entry("spaces", CONFIGURATION),
             Map.entry("space-addresses", CONFIGURATION),
             Map.entry("guest-policy", CONFIGURATION),
             Map.entry("space-hosts", LIVE_STATE),
             Map.entry("calls", LIVE_STATE),
 
-            // Jitsi Meet.
+            // Tables for the Jitsi Meet integration.
             Map.entry("jitsi", CONFIGURATION),
             Map.entry("jitsi-tokens", CONFIGURATION),
             Map.entry("of-room.begun", LIVE_STATE),

@@ -2,13 +2,16 @@ package org.trestle.cluster.api;
 
 /** Classifies a replicated table for backups. Every table has one kind, declared in {@link TableCatalog}. */
 public enum TableKind {
-    /** What operators and users have configured. A backup contains it, and both restore and rollback write it. */
+    /**
+     * Settings and data that operators and users have configured. A backup contains these tables. They are written both
+     * by a restore and by a rollback to the backup.
+     */
     CONFIGURATION,
 
     /**
-     * Runtime data that remains useful in a new cluster, such as offline messages. A backup contains it and a restore
-     * writes it. A rollback leaves it unchanged, except that the rows of an account or a room are removed or restored
-     * together with that account or room.
+     * Runtime data that remains useful in a new cluster, such as offline messages. A backup contains these tables, and
+     * a restore writes them. A rollback to a backup leaves them unchanged, with one exception: if the rollback removes
+     * or restores an account or a room, it also removes or restores the rows of that account or room.
      */
     DURABLE_STATE,
 

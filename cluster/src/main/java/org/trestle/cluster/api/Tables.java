@@ -35,8 +35,8 @@ public interface Tables {
     }
 
     /**
-     * Runs {@code committing} and combines the changes that it commits into as few log entries as possible, because the
-     * cost of a log entry is much higher than that of one more change in it.
+     * Runs {@code committing} and combines the changes that this task commits into as few log entries as possible. An
+     * additional log entry costs much more than an additional change within an entry.
      */
     void batch(Runnable committing);
 

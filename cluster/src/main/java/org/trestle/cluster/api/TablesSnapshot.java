@@ -16,7 +16,7 @@ public interface TablesSnapshot {
     /** Returns the sorted names of the non-empty tables. */
     Set<String> names();
 
-    /** How many rows a table has. */
+    /** Returns the number of rows in a table. */
     int size(String table);
 
     @Nullable

@@ -18,7 +18,7 @@ import java.io.UncheckedIOException;
  */
 public record VersionedEncoding(int version) {
 
-    /** Writes the fields. */
+    /** Writes the fields of one value, which follow the version byte. */
     public interface Writer {
         void write(DataOutputStream out) throws IOException;
     }
@@ -86,7 +86,8 @@ public record VersionedEncoding(int version) {
         if (length < 0) {
             throw new IOException("invalid field length " + length);
         }
-        byte[] value = in.readNBytes(length); // readNBytes allocates no more memory than the input contains.
+        // readNBytes allocates only as much memory as the input contains, so a corrupt length is harmless.
+        byte[] value = in.readNBytes(length);
         if (value.length < length) {
             throw new EOFException();
         }

@@ -12,7 +12,7 @@ public enum Priority {
     ANONYMOUS(70),
     /** A registered account. */
     ACCOUNT(90),
-    /** Operators, call bridges, the Jitsi focus and calls in progress. */
+    /** The highest priority, for operators, call bridges, the Jitsi focus and calls in progress. */
     RESERVED(100);
 
     private final int percent;
@@ -21,7 +21,10 @@ public enum Priority {
         this.percent = percent;
     }
 
-    /** Returns the total use up to which this priority is admitted to a budget with the given limit. */
+    /**
+     * Returns how much of a budget's {@code limit} may be in use in total before consumers of this priority are
+     * refused.
+     */
     public long shareOf(long limit) {
         return limit / 100 * percent + limit % 100 * percent / 100;
     }

@@ -4,7 +4,7 @@ import java.util.Locale;
 
 /** Every resource that has a node-wide {@link Budget}. {@code docs/reference/limits.md} must list each of them. */
 public enum Resource {
-    // The replicated state and rooms.
+    // Budgets for the replicated state and for rooms.
     STATE(Unit.BYTES, "the replicated state", "remove data that is not needed, or " + Remedy.MORE_HEAP),
     STATE_MESSAGES(
             Unit.BYTES, "offline messages", "wait for the recipients to log in, delete them, or " + Remedy.MORE_HEAP),
@@ -26,7 +26,7 @@ public enum Resource {
             "requests to rooms that await a commit",
             "check the disks and the network of the nodes, or " + Remedy.MORE_HEAP),
 
-    // Sessions and routing.
+    // Budgets for client sessions and stanza routing.
     SESSION_MEMORY(Unit.BYTES, "the queues and state of sessions", Remedy.SLOW_CLIENTS),
     SESSION_OUTPUT(Unit.BYTES, "output that clients have not read", Remedy.SLOW_CLIENTS),
     SESSION_REPLICAS(Unit.BYTES, "the replicas of sessions", Remedy.MORE_HEAP),
@@ -44,7 +44,7 @@ public enum Resource {
             "stanzas in flight to other nodes",
             "check the network between the nodes, or " + Remedy.MORE_HEAP),
 
-    // Federation.
+    // Budgets for federation with other XMPP servers.
     FEDERATION_QUEUES(
             Unit.BYTES,
             "stanzas and presence for other servers",
@@ -54,7 +54,7 @@ public enum Resource {
             "links to other servers",
             "check \"xmpp federation links\", and raise the limit with \"xmpp federation limit links <value>\""),
 
-    // HTTP and other transports before login.
+    // Budgets for HTTP, TURN and connections that have not logged in yet.
     INPUT_BUFFERS(Unit.BYTES, "incomplete input and BOSH sessions", Remedy.HOSTILE_PEERS),
     UNREAD_RESPONSES(Unit.BYTES, "unread HTTP responses and unread output before login", Remedy.HOSTILE_PEERS),
     HTTP_CONNECTIONS(Unit.COUNT, "HTTP connections", Remedy.HOSTILE_PEERS),
@@ -63,7 +63,7 @@ public enum Resource {
     TURN_BUFFERS(Unit.BYTES, "the buffers of TURN connections", Remedy.HOSTILE_PEERS),
     TURN_ALLOCATIONS(Unit.COUNT, "TURN allocations", "raise trestle.turn.quotas.allocations, or run more relays"),
 
-    // File transfer.
+    // Budgets for file uploads and transfers.
     UPLOAD_STORAGE(
             Unit.BYTES,
             "uploaded files",
@@ -71,7 +71,7 @@ public enum Resource {
     FILE_TRANSFERS(Unit.COUNT, "uploads and downloads in progress", Remedy.HOSTILE_PEERS),
     SOCKS_CONNECTIONS(Unit.COUNT, "connections to the SOCKS5 proxy", Remedy.HOSTILE_PEERS),
 
-    // Connections and admission control.
+    // Budgets for connections and admission control.
     HANDSHAKES(
             Unit.COUNT,
             "logins in progress",

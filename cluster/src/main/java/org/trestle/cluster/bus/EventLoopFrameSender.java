@@ -15,8 +15,8 @@ import org.trestle.cluster.budget.Priority;
 import org.trestle.cluster.time.Timers;
 
 /**
- * Manages the frames that one event loop sends to other nodes, including the frames that come back as undeliverable.
- * Used only on that event loop.
+ * Sends the frames of one event loop to other nodes, and hands undeliverable frames back to the application. Used only
+ * on that event loop.
  */
 final class EventLoopFrameSender {
     private static final Duration CHECK_INTERVAL = IncomingFrames.ACK_INTERVAL;
@@ -31,8 +31,9 @@ final class EventLoopFrameSender {
     private final FrameHeader unaddressedHeader;
     private final Map<NodeId, OutgoingFrames> links = new HashMap<>();
     /**
-     * Frames that could not be sent, and unacknowledged frames that were sent before the epoch of this node or of their
-     * destination ended. They are passed to the handler of returned frames as soon as this node is serving clients.
+     * Undeliverable frames that wait to be handed back to the application, which happens as soon as this node is
+     * serving clients. A frame is undeliverable if it could not be sent, or if the epoch of this node or of the
+     * destination ended before the frame was acknowledged.
      */
     private List<OutgoingFrames.Sent> toReturn = new ArrayList<>();
 
@@ -42,11 +43,11 @@ final class EventLoopFrameSender {
     private final List<Awaited> awaited = new ArrayList<>();
 
     /**
-     * A task that waits for acknowledgements.
+     * A task that runs once other nodes have acknowledged the frames sent so far.
      *
-     * @param numbers the sequence number that each link must acknowledge
-     * @param awaitsResend whether some returned frames had not been resent yet when the wait began; if so, the task must also
-     *     wait for the acknowledgement of the resent frames
+     * @param numbers for each link, the sequence number that must be acknowledged
+     * @param awaitsResend whether undeliverable frames were waiting to be resent when the task was registered; if so,
+     *     the task also waits until the resent frames are acknowledged
      */
     private record Awaited(Map<OutgoingFrames, Long> numbers, boolean awaitsResend, Runnable task) {}
 
@@ -86,15 +87,15 @@ final class EventLoopFrameSender {
             link.onLastAcknowledged(onAck);
         }
         scheduleCheck();
-        // Do not report a disconnected link as congested, because the caller would then stop reading and delay
-        // unrelated stanzas. Backpressure is not needed here: the link's queue is bounded, and its frames are soon
-        // returned to the sender.
+        // Report congestion only for a connected link. Congestion makes the caller stop reading, which delays unrelated
+        // stanzas. A disconnected link needs no such backpressure: its queue is bounded, and its frames are soon handed
+        // back as undeliverable.
         return link.isWaiting() || bus.isWritable(node) ? SendResult.SENT : SendResult.CONGESTED;
     }
 
     /**
-     * Takes ownership of {@code frame} without sending it. The frame is passed to the handler of returned frames as
-     * soon as this node is serving clients. Returns false if there is no room for it.
+     * Takes ownership of {@code frame} and queues it as undeliverable, without sending it. The frame is handed back to
+     * the application as soon as this node is serving clients. Returns false if the queue is full.
      */
     boolean keep(NodeId node, ByteBuf frame, long at, long position) {
         OutgoingFrames.Sent sent = new OutgoingFrames.Sent(node, tagged(frame, unaddressedHeader), at, position);
@@ -107,8 +108,8 @@ final class EventLoopFrameSender {
     }
 
     /**
-     * Runs {@code task} once, after the frames that this sender currently holds have been passed to the handler of
-     * returned frames.
+     * Runs {@code task} once, after the undeliverable frames that are now queued have been handed back to the
+     * application.
      */
     void onReturned(Runnable task) {
         afterReturn = task;
@@ -218,7 +219,7 @@ final class EventLoopFrameSender {
             Map<OutgoingFrames, Long> numbers = each.numbers;
             numbers.entrySet().removeIf(one -> one.getKey().acknowledged() >= one.getValue());
             if (each.awaitsResend || numbers.keySet().stream().anyMatch(link -> links.get(link.node()) != link)) {
-                onAcknowledged(each.task); // Undeliverable frames were resent, so restart the wait to cover them too.
+                onAcknowledged(each.task); // The undeliverable frames were resent; wait for their acknowledgements too.
             } else if (numbers.isEmpty()) {
                 each.task.run();
             } else {
@@ -277,8 +278,8 @@ final class EventLoopFrameSender {
             List<OutgoingFrames.Sent> now = toReturn;
             toReturn = new ArrayList<>();
             toReturnBytes = 0;
-            // The handler may resend a frame. If that fails again, the frame is added to the new toReturn list, not to
-            // the list that is being iterated.
+            // Iterate over the old list, because the handler may resend a frame, and a resend that fails adds the frame
+            // to toReturn again.
             now.forEach(this::returnFrames);
             afterReturn.run();
             afterReturn = () -> {};

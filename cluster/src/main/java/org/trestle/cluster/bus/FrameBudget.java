@@ -41,8 +41,9 @@ final class FrameBudget {
     }
 
     /**
-     * Returns whether a queue may take another frame. A queue may use at most as much memory as is still free in the
-     * budget, so the queues for a failed node cannot use up the memory that the queues for the other nodes need.
+     * Returns whether another frame may be added to a queue. A queue may grow only up to the amount of memory that is
+     * still free in the budget. The queues for a failed node therefore cannot use up the memory that the queues for
+     * other nodes need.
      */
     boolean admits(int bytes, long queuedBytes, int queuedFrames, Priority priority) {
         long queued = queuedBytes + (long) queuedFrames * OVERHEAD_BYTES;
@@ -54,8 +55,8 @@ final class FrameBudget {
     }
 
     /**
-     * Returns whether memory is so scarce that senders must drop acknowledged frames immediately. Normally they retain
-     * such frames for a while, in case the receiver is lost.
+     * Returns whether memory is so scarce that a sender must discard each frame as soon as it is acknowledged. Normally
+     * a sender keeps acknowledged frames for a while, in case the receiving node fails before it has processed them.
      */
     boolean isScarce() {
         return !budget.admits(0, Priority.UNAUTHENTICATED);

@@ -3,21 +3,22 @@ package org.trestle.cluster.bus;
 import io.netty.buffer.ByteBuf;
 
 /**
- * The header of each bus frame: the epochs of sender and receiver, the sender's event loop, and the frame's sequence
- * number. All numbers are big-endian.
+ * The header of each frame on the node bus. It contains the epochs of the sending and the receiving node, the number of
+ * the sender's event loop, and the frame's sequence number. All numbers are big-endian.
  *
- * @param lane the number of the event loop, 15 bits; an acknowledgement may also set {@link #PASSED}
+ * @param lane the number of the sender's event loop, 15 bits; an acknowledgement may also set the bit {@link #PASSED}
  * @param number the sequence number, starting at 1, 47 bits
- * @param urgent requests an immediate acknowledgement; in an acknowledgement, it means that later frames were discarded
- *     because of a gap
+ * @param urgent in a data frame, requests an immediate acknowledgement; in an acknowledgement, reports that the
+ *     receiver discarded later frames because one frame was missing
  */
 record FrameHeader(long sender, long receiver, int lane, long number, boolean urgent) {
     static final int LENGTH = 3 * Long.BYTES;
 
     /**
-     * The bit in the {@code lane} field that marks a second acknowledgement. The receiver sends the first
-     * acknowledgement when frames arrive. It sends the second when other nodes have acknowledged the frames that it
-     * sent as a result. Older releases take a {@code lane} with this bit for an unknown event loop and ignore it.
+     * A flag in the {@code lane} field that marks an acknowledgement as "processed" instead of "received". A frame is
+     * acknowledged twice. The first acknowledgement says that it has arrived. The second has this flag, and says that
+     * the frames which the receiver sent as a result have been acknowledged too. Older releases ignore a flagged
+     * acknowledgement, because they read it as meant for an unknown event loop.
      */
     static final int PASSED = 1 << 15;
 

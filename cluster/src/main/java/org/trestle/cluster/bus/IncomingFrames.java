@@ -15,10 +15,12 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.time.Timers;
 
 /**
- * Receives the frames from one node. Each frame is delivered once and in order, whichever connection it arrives on.
- * Acknowledgements are batched and sent every {@link #ACK_INTERVAL}, after a large amount of data, or immediately for
- * an urgent frame. A {@linkplain FrameHeader#PASSED second acknowledgement} follows when the output that the frames
- * caused has been acknowledged too. Thread-safe.
+ * Receives the frames from one node and delivers each frame once and in order, whichever connection it arrives on.
+ * Thread-safe.
+ *
+ * <p>Acknowledgements are batched. They are sent every {@link #ACK_INTERVAL}, after a large amount of data, or
+ * immediately for an urgent frame. A {@linkplain FrameHeader#PASSED second acknowledgement} tells the sender that the
+ * frames have been processed. It is sent once other nodes have acknowledged the frames that this node sent as a result.
  */
 final class IncomingFrames {
     static final Duration ACK_INTERVAL = Duration.ofMillis(50);
@@ -32,15 +34,15 @@ final class IncomingFrames {
         final long sender;
         final long receiver;
         /**
-         * Excludes concurrent delivery, because the last frames of a broken connection and the first of a new one can
-         * be read at the same time.
+         * True while a thread is delivering a frame. It prevents concurrent delivery: after a reconnect, two threads
+         * may read the last frames of the old connection and the first frames of the new one at the same time.
          */
         final AtomicBoolean busy = new AtomicBoolean();
 
         volatile long accepted;
         volatile long passed;
         volatile boolean missing;
-        /** Whether an acknowledgement is due although no new frame was accepted. */
+        /** Whether to send an acknowledgement even if no new frame has been accepted since the last one. */
         volatile boolean ackDue;
 
         long lastAcknowledged;
@@ -62,8 +64,10 @@ final class IncomingFrames {
     private final AtomicInteger ackRequests = new AtomicInteger();
 
     /**
-     * @param answer sends an acknowledgement to the sender and takes ownership of the buffer
-     * @param onAllAcknowledged runs its argument once other nodes have acknowledged everything that this node has sent
+     * Creates the receiver for the frames from node {@code from}.
+     *
+     * @param answer sends an acknowledgement to that node and takes ownership of the buffer
+     * @param onAllAcknowledged runs a task once other nodes have acknowledged all frames that this node has sent
      */
     IncomingFrames(NodeId from, Timers timers, Consumer<ByteBuf> answer, Consumer<Runnable> onAllAcknowledged) {
         this.from = from;
@@ -117,8 +121,9 @@ final class IncomingFrames {
         if (known != null && known.sender == tag.sender() && known.receiver == tag.receiver()) {
             return known;
         }
-        // Replace the receive state only if the frame has newer epochs. The sender may be ahead of this node in the
-        // log, and a frame with older epochs must never reset the state.
+        // Replace the receive state only if the frame's epochs are newer than the stored ones, so that a stale frame
+        // never resets it. The frame's epochs may even be newer than this node knows, because the sender may have
+        // applied more of the Raft log.
         return lanes.compute(
                 tag.lane(),
                 (number, old) -> old != null
@@ -139,9 +144,9 @@ final class IncomingFrames {
     }
 
     /**
-     * Schedules the second acknowledgement ({@link FrameHeader#PASSED}), which tells the sender that the accepted
-     * frames have been fully processed. Waits one {@link #ACK_INTERVAL} for the event loops to process the frames, and
-     * then until other nodes have acknowledged the resulting output.
+     * Schedules the second acknowledgement ({@link FrameHeader#PASSED}), which tells the sender that its frames have
+     * been fully processed. The method first waits one {@link #ACK_INTERVAL}, so that the event loops can process the
+     * frames. It then waits until other nodes have acknowledged the frames that this node sent as a result.
      */
     private void passOn() {
         Map<Lane, Long> accepted = new HashMap<>();

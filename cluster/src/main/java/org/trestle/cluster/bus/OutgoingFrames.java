@@ -59,8 +59,9 @@ final class OutgoingFrames {
     private final FrameBudget budget;
     private final Deque<Sent> unacknowledged = new ArrayDeque<>();
     /**
-     * Frames that the receiving node has acknowledged. They are retained until that node has also replicated their
-     * effects to its standby node. A network partition between those two nodes can delay this step.
+     * Frames that the receiving node has acknowledged but whose effects it may not have replicated to its standby node
+     * yet. They are kept until it confirms that replication. A network partition between the receiver and its standby
+     * can delay the confirmation.
      */
     private final Deque<Sent> acked = new ArrayDeque<>();
 
@@ -152,7 +153,7 @@ final class OutgoingFrames {
     void acknowledge(long count, boolean missing) {
         long fresh = count - acknowledged;
         if (fresh < 0 || fresh > unacknowledged.size()) {
-            return; // a stale or invalid acknowledgement
+            return; // Ignore a stale or invalid acknowledgement.
         }
         for (long i = 0; i < fresh; i++) {
             Sent sent = unacknowledged.remove();
@@ -183,9 +184,9 @@ final class OutgoingFrames {
     }
 
     /**
-     * Releases the frames up to number {@code count} after the receiver has sent its {@linkplain FrameHeader#PASSED
-     * second acknowledgement}. That acknowledgement means that the effects of the frames would survive the loss of the
-     * receiver.
+     * Discards the retained frames up to sequence number {@code count}. Called when the receiver reports, with a
+     * {@linkplain FrameHeader#PASSED second acknowledgement}, that the effects of these frames would survive its own
+     * failure.
      */
     void passed(long count) {
         while (!acked.isEmpty() && acknowledged - acked.size() < count) {
@@ -220,8 +221,8 @@ final class OutgoingFrames {
         if (written < unacknowledged.size()) {
             retransmit(); // The link failed, so resend all unacknowledged frames; any of them may be lost.
         } else if (++checks >= MAX_CHECKS_WITHOUT_ACK) {
-            // The link may have been replaced between two frames. Resend the last frame as a probe: the receiver either
-            // acknowledges it or reports a gap.
+            // No acknowledgement has arrived for a while. Frames may have been lost unnoticed during a reconnect, so
+            // resend the last frame as a probe. The receiver either acknowledges it or reports that frames are missing.
             checks = 0;
             if (!link.test(unacknowledged.getLast().frame().retainedDuplicate())) {
                 written = 0;

@@ -34,10 +34,12 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerTransport;
 
 /**
- * Implements the node bus on the peer transport, whose connections batch frames and can break. Each frame has a
- * {@link FrameHeader} with the current epochs (periods of service) of its sender and receiver, and is valid only in
- * those epochs. When a node is declared lost, its epoch ends and the frames in flight to and from it become invalid.
- * Such frames are returned to their senders instead of being delivered to the regular receiver.
+ * Implements {@link NodeBus} on top of the peer transport, whose connections batch frames and can break.
+ *
+ * <p>An epoch is one period during which a node serves clients; it ends, for example, when the node is declared lost.
+ * Each frame's {@link FrameHeader} names the current epochs of its sender and receiver. When either epoch ends, a frame
+ * that is still in flight becomes invalid. It is handed back to its sender instead of being delivered to the regular
+ * receiver.
  */
 public final class TransportBus implements NodeBus {
     private static final Logger LOG = LoggerFactory.getLogger(TransportBus.class);
@@ -45,15 +47,16 @@ public final class TransportBus implements NodeBus {
     private static final String ACK_SUBJECT = "bus-taken";
     private static final Duration DRAIN_CHECK_INTERVAL = Duration.ofMillis(5);
     /**
-     * How many times to check whether all input from a lost node has been read. The checks take one second in total, or
-     * longer if this host is paused and therefore reads no input.
+     * The maximum number of times that this node checks whether it has read all remaining input from a lost node. The
+     * checks normally take one second in total. Counting checks instead of time extends the wait if this host is paused
+     * and cannot read.
      */
     private static final int MAX_DRAIN_CHECKS = 200;
 
     /**
-     * The minimum number of checks for remaining input from a lost node. After this many, the wait ends if the node has
-     * been silent for a second, even if its connections are still open. Such a node is cut off, so waiting for all
-     * {@link #MAX_DRAIN_CHECKS} checks would gain nothing.
+     * The minimum number of times that this node checks for remaining input from a lost node whose connections are
+     * still open. After that, it stops waiting if the lost node has been silent for a second. Such a node is
+     * unreachable, so running all {@link #MAX_DRAIN_CHECKS} checks would gain nothing.
      */
     private static final int MIN_DRAIN_CHECKS = 20;
 
@@ -83,8 +86,10 @@ public final class TransportBus implements NodeBus {
     private volatile @Nullable Consumer<ReturnedFrame> returnHandler;
 
     /**
-     * @param epoch this node's epoch while it serves, or 0 while it must not send
-     * @param position the log index that this node has applied
+     * Creates a bus with the default memory limit.
+     *
+     * @param epoch supplies this node's epoch while it serves clients, or 0 while it must not send
+     * @param position supplies the log index that this node has applied
      */
     public TransportBus(
             PeerTransport transport,
@@ -182,9 +187,12 @@ public final class TransportBus implements NodeBus {
     }
 
     /**
-     * Like {@link #onAcknowledged}, but waits for the frames of all event loops, including those that are sent as a
-     * result of the frames received so far. This takes two passes over the loops: a received frame is first handed to
-     * its recipient's loop, and that loop sends the resulting frames only at the end of its iteration.
+     * Runs {@code task} once other nodes have acknowledged the frames of all event loops, whereas
+     * {@link #onAcknowledged} covers only one loop. The wait includes frames that are sent in reaction to the frames
+     * received so far.
+     *
+     * <p>The loops are visited twice. The first visit lets each received frame reach its recipient's loop. The second
+     * waits for the resulting frames, which a loop sends only at the end of its iteration.
      */
     private void onAllAcknowledged(Runnable task) {
         onAll(

@@ -20,11 +20,11 @@ import org.trestle.cluster.disk.DurableFiles;
  */
 public final class UnacknowledgedFrameStore {
     /**
-     * One frame.
+     * An unacknowledged frame as it is saved in the file.
      *
      * @param node the destination
-     * @param at when it was sent
-     * @param position the applied log index at that time
+     * @param at when the frame was sent
+     * @param position the log index that this node had applied when the frame was sent
      */
     record Held(NodeId node, byte[] frame, Instant at, long position) {}
 

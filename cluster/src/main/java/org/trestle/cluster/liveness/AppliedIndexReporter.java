@@ -19,8 +19,8 @@ final class AppliedIndexReporter {
     private static final String APPLIED = "applied";
     private static final String REPORT_REQUEST = "wanted";
     /**
-     * The requested log index for a member that has never asked for reports of this node's applied index. It makes that
-     * member receive every report.
+     * A special value for the log index that a member waits for. It means that the member receives every report of this
+     * node's applied index, and is used for members that have never requested a report.
      */
     private static final long ALL_ENTRIES = Long.MAX_VALUE;
 
@@ -79,7 +79,9 @@ final class AppliedIndexReporter {
     }
 
     private void wanted(NodeId from, long index) {
-        hasPendingReports = true; // Set the flag before reading the applied index, so that no update is missed.
+        // Set the flag before reading the applied index. Otherwise an entry that is applied in between would not be
+        // reported.
+        hasPendingReports = true;
         Interest known = interest(from);
         long now = applied.getAsLong();
         long before = known == null || known.wanted() == ALL_ENTRIES ? index : known.wanted();
@@ -100,7 +102,9 @@ final class AppliedIndexReporter {
         return hasPendingReports;
     }
 
-    /** Reports the applied index to the members that need it. Runs on the loop. */
+    /**
+     * Sends this node's applied index to the members that are waiting for it. Runs on the serial executor {@code loop}.
+     */
     void report() {
         long now = applied.getAsLong();
         boolean more = false;

@@ -58,7 +58,9 @@ final class ApplyWaitQueue {
     }
 
     /**
-     * @param owner a node that must have applied the entry or be lost, even if it is unreachable; may be null
+     * Completes when every reachable member has applied the entry at {@code index}, or when the timeout expires.
+     *
+     * @param owner a node to wait for even if it is unreachable, until it has applied the entry or is lost; may be null
      * @param timeout the maximum wait
      */
     CompletionStage<Void> await(long index, @Nullable NodeId owner, Duration timeout) {

@@ -21,7 +21,9 @@ public record LeaseTiming(Duration lease, Duration margin, Duration ping) {
         }
     }
 
-    /** Scales the default proportions to another lease. */
+    /**
+     * Returns the timing for the given lease: the margin is a quarter of the lease, and the ping interval is an eighth.
+     */
     public static LeaseTiming of(Duration lease) {
         return new LeaseTiming(lease, lease.dividedBy(4), lease.dividedBy(8));
     }

@@ -199,8 +199,9 @@ public final class Liveness implements AutoCloseable {
     }
 
     /**
-     * Handles a ping response. The liveness state is evaluated again only if this node is not serving or a caller is
-     * waiting for members to apply an entry, because scheduling the evaluation wakes a thread.
+     * Re-evaluates the liveness state after a ping response, but only if the response can matter: this node is not
+     * serving, or a caller is waiting for members to apply an entry. The evaluation is skipped otherwise, because it
+     * wakes a thread.
      */
     private void onPingResponse() {
         if (!serving || !waiting.isEmpty()) {
@@ -268,8 +269,8 @@ public final class Liveness implements AutoCloseable {
             lastPaused = now;
         }
         lastEvaluated = now;
-        // The status reports no quorum contact (0) just after this node becomes leader. In that case, keep using the
-        // contact from before the election.
+        // Keep the latest known time of quorum contact. Just after this node becomes leader, the log's status reports 0
+        // (no contact), and the time from before the election must remain in effect.
         heardQuorum |= status.lastQuorumContact() != 0;
         lastQuorum = Math.max(lastQuorum, status.lastQuorumContact());
         boolean running = ownEpoch != NONE && !members.ended(transport.self(), ownEpoch);
@@ -297,8 +298,8 @@ public final class Liveness implements AutoCloseable {
         }
         announcing = true;
         long before = gaps;
-        // Announce the new epoch from the notifier executor, so that the listeners queued there have closed the client
-        // streams of the previous epoch first.
+        // Announce the new epoch on the executor that notifies listeners. The listeners that close the client streams
+        // of the previous epoch are already queued there, so they finish first.
         CompletableFuture.completedFuture(announcer)
                 .thenComposeAsync(LivenessCommands::announce, notifier)
                 .whenComplete((epoch, failure) -> loop.execute(() -> {
@@ -391,10 +392,12 @@ public final class Liveness implements AutoCloseable {
     }
 
     /**
-     * Returns whether a member counts as up: it was heard recently and its process has not exited. "Recently" means
-     * within the lease while this node is serving, and within {@link #PINGS_TO_BE_UP} ping intervals otherwise. The
-     * shorter limit keeps a node that has just fenced itself from reporting both that all members are up and that there
-     * is no quorum.
+     * Returns whether a member counts as up, which means that it was heard from recently and its process has not
+     * exited.
+     *
+     * <p>While this node is serving, "recently" means within the lease. Otherwise it means within
+     * {@link #PINGS_TO_BE_UP} ping intervals, which is shorter. Without the shorter limit, a node that has just fenced
+     * itself could report that there is no quorum although all members are up.
      */
     public boolean up(NodeId member) {
         Duration since = sinceHeard(member);
@@ -431,7 +434,10 @@ public final class Liveness implements AutoCloseable {
                 : pings.lastGone(member) != 0 ? NodeDownReason.KILLED : NodeDownReason.SILENT;
     }
 
-    /** Reports the current value of {@link #serving} and then every change, in order, on the notifier. */
+    /**
+     * Passes the current value of {@link #serving} to {@code listener}, and then every change in order. The listener
+     * runs on the notifier executor.
+     */
     public Subscription onServing(Consumer<Boolean> listener) {
         loop.execute(() -> {
             listeners.add(listener);

@@ -9,8 +9,8 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.transport.PeerTransport;
 
 /**
- * The leader's failure detector. It declares a member lost after the member has been silent for lease plus margin, or
- * immediately if its process has exited or shut down. Confined to the control executor.
+ * The leader's failure detector. It declares a member lost once the member has been silent for the lease time plus a
+ * safety margin, or immediately if the member's process has exited or shut down. Confined to the control executor.
  */
 final class LostMemberDetector {
     /**

@@ -20,8 +20,8 @@ final class MemberPinger {
     static final String LEAVE = "leave";
 
     /**
-     * Every member is pinged at least once in this many rounds, even if it was heard recently. The ping response
-     * carries the member's applied index, whose regular report may have been lost.
+     * Every member is pinged at least once in this many rounds, even if it was heard from recently. The ping response
+     * carries the member's applied index, so it makes up for a lost report of that index.
      */
     private static final int PING_ALL_EVERY = 8;
 

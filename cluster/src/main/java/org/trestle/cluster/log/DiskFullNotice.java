@@ -17,7 +17,10 @@ public final class DiskFullNotice {
 
     private DiskFullNotice() {}
 
-    /** Sends the notice and runs {@code then} when all members have responded or a short timeout has passed. */
+    /**
+     * Tells the other members that this node's disk is full. Runs {@code then} when all of them have responded or a
+     * short timeout has passed.
+     */
     public static void send(PeerTransport transport, Collection<NodeId> members, Runnable then) {
         CompletableFuture<?>[] responses = members.stream()
                 .filter(member -> !member.equals(transport.self()))

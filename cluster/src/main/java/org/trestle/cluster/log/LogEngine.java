@@ -31,7 +31,10 @@ public interface LogEngine {
         ALONE
     }
 
-    /** Completes when the log runs; fails with a {@link LogException} when the directory is damaged or cannot be used. */
+    /**
+     * Opens the log and completes when it is running. Fails with a {@link LogException} if the directory is damaged or
+     * cannot be used.
+     */
     CompletionStage<ReplicatedLog> open(
             NodeId self,
             Path directory,

@@ -42,12 +42,12 @@ public record LogTuning(
     }
 
     /**
-     * Returns this tuning with the longest idle delay (extra time between heartbeats in an idle cluster) that is safe
-     * for {@code lease}. The delay is chosen so that two heartbeat intervals, including the delay, fit into half of the
-     * lease.
+     * Returns a copy of this tuning with the longest idle delay that is safe for {@code lease}. The idle delay is the
+     * extra time between heartbeats in an idle cluster. It is chosen so that two heartbeat intervals, including the
+     * delay, fit into half of the lease.
      *
-     * <p>Two intervals matter because a follower renews its lease from the leader's last quorum contact. That contact
-     * is one interval old when the follower learns of it, and two intervals old when the next heartbeat arrives.
+     * <p>The reason is that a follower measures its lease from the leader's last contact with a quorum. That contact is
+     * already one interval old when a heartbeat reports it, and two intervals old when the next heartbeat arrives.
      */
     public LogTuning forLease(Duration lease) {
         Duration max = lease.dividedBy(4).minus(heartbeatInterval());

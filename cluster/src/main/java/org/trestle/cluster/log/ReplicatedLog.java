@@ -25,8 +25,8 @@ public interface ReplicatedLog {
     }
 
     /**
-     * Runs {@code submitting} and batches its commands where possible. Commands from other threads may be delayed until
-     * it returns.
+     * Runs {@code submitting} and combines the commands that this task submits into one batch where possible. Commands
+     * from other threads may be delayed until the task returns.
      */
     default void batch(Runnable submitting) {
         submitting.run();
@@ -58,7 +58,10 @@ public interface ReplicatedLog {
      */
     CompletionStage<Void> transferLeadership();
 
-    /** Transfers leadership. While {@code on} is true, this node becomes leader only if no other node can. */
+    /**
+     * Sets whether this node avoids being the leader. If {@code on} is true, the node transfers leadership now, and
+     * becomes leader again only if no other node can.
+     */
     default CompletionStage<Void> avoidLeadership(boolean on) {
         return on ? transferLeadership() : CompletableFuture.completedFuture(null);
     }

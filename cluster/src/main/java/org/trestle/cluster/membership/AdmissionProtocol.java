@@ -16,10 +16,9 @@ public final class AdmissionProtocol {
     /**
      * A joining node's request for admission.
      *
-     * @param invitation the ID of the invitation; {@link SignedRequest} proves that the node has its token
+     * @param invitation the ID of the invitation; {@link SignedRequest} proves that the node has the invitation's token
      * @param request the certificate request (PKCS #10, PEM) for {@code id}
-     * @param force ignored, except by members that run the first release, which admit a second or fourth voter only if
-     *     it is set
+     * @param force read only by members that run the first release, which require it to admit a second or fourth voter
      */
     public record Request(
             String invitation,

@@ -24,8 +24,9 @@ final class DataLossCheck {
     private static final Set<String> TRANSIENT_TABLES = Set.of("of-account.last-seen", "of-account.offline-taker");
 
     /**
-     * Tables of operator accounts, which are matched by name only. An operator who sets up a cluster over SSH must
-     * first create an account on each node, and the same name means the same person.
+     * The tables of operator accounts. Only the keys (account names) of their rows are compared with the cluster's
+     * rows. To set up a cluster over SSH, an operator must first create an account on each node, so accounts with the
+     * same name are assumed to belong to the same person.
      */
     private static final Set<String> MATCHED_BY_NAME = Set.of("operators", "operators.ssh");
 
@@ -55,8 +56,8 @@ final class DataLossCheck {
     }
 
     /**
-     * Returns the names of this node's operator accounts that joining replaces with the cluster's account of the same
-     * name, whose password may differ.
+     * Returns the names of the operator accounts that exist both on this node and in the cluster. Joining replaces each
+     * of them with the cluster's account, which may have a different password.
      */
     Set<String> replaced() {
         return replaced;
@@ -97,8 +98,8 @@ final class DataLossCheck {
     }
 
     /**
-     * Splits {@code rows} into ranges of a fixed number of rows, and returns the rows of those ranges whose last key is
-     * in {@code ends}.
+     * Returns the rows that lie in the selected ranges. {@code rows} is divided into ranges of
+     * {@link TableDiffProtocol#ROWS_PER_RANGE} rows, and a range is selected if its last key is in {@code ends}.
      */
     private static List<Row> inside(Set<String> ends, List<Row> rows) {
         List<Row> inside = new ArrayList<>();
@@ -111,7 +112,7 @@ final class DataLossCheck {
         return inside;
     }
 
-    /** Processes one response. */
+    /** Processes a member's response to one comparison request. */
     private interface ResponseHandler {
         void read(TableDiffProtocol.DiffRequest request, List<String> missing);
     }

@@ -21,10 +21,12 @@ import org.trestle.cluster.pki.NodeKey;
 import org.trestle.cluster.transport.PeerException;
 
 /**
- * The joining node's side of a join. The decisive step is {@value #SWAPPED}, at which the node's cluster directory has
- * been replaced. If the node crashes before the journal records that step, it restarts in its previous state. After
- * that step the cluster may count the node as a member, so the node continues until it is a member or the cluster has
- * confirmed that it is not.
+ * Runs the join procedure on the joining node.
+ *
+ * <p>The decisive step is {@value #SWAPPED}, which replaces the node's cluster directory. If the node crashes before
+ * that step is recorded in its journal, it restarts as if it had never begun to join. After that step, the cluster may
+ * already count the node as a member. The node therefore keeps trying until it has joined or the cluster has confirmed
+ * that it is not a member.
  */
 final class JoinProcedure {
     static final String BEGUN = "begun";
@@ -54,7 +56,7 @@ final class JoinProcedure {
     /**
      * The arguments of the operator's join command.
      *
-     * @param answered whether the member has answered at least one request
+     * @param answered whether {@code member}, the node through which this node joins, has answered at least one request
      */
     private record JoinArguments(
             NodeAddress member,
@@ -121,7 +123,8 @@ final class JoinProcedure {
     }
 
     /**
-     * Completes a join through {@code member} that is in progress or already finished. Returns null if there is no such
+     * Handles a repeated join command. If an earlier join through {@code member} is in progress, this method finishes
+     * it. If that join has already finished, the returned stage is complete. Returns null if there is no such earlier
      * join.
      */
     @Nullable

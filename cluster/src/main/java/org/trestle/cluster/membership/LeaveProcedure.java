@@ -67,15 +67,19 @@ final class LeaveProcedure {
             boolean force, boolean resumed, Supplier<CompletionStage<Void>> stopServing, Consumer<String> progress) {}
 
     /**
-     * Returns the options for resuming an interrupted attempt to leave the cluster. The attempt began before this node
-     * restarted, and the other members have not confirmed it. The options need no step that stops serving, because the
-     * node has refused connections since the attempt began.
+     * Returns the options for resuming an attempt to leave the cluster that a restart interrupted before the other
+     * members confirmed it. The callback that stops serving does nothing, because the node has refused connections
+     * since the attempt began.
      */
     LeaveOptions resumeOptions(MembershipJournal.Entry unfinished, Consumer<String> progress) {
         return new LeaveOptions(unfinished.facts().containsKey(FORCED), true, LeaveProcedure::nothing, progress);
     }
 
-    /** @param expelled whether the others have already removed this node */
+    /**
+     * Leaves the cluster, or continues an interrupted attempt to leave.
+     *
+     * @param expelled whether the other members have already removed this node
+     */
     CompletionStage<Void> leave(LeaveOptions options, boolean expelled) {
         Consumer<String> progress = options.progress();
         MembershipJournal.Entry unfinished;
@@ -107,9 +111,9 @@ final class LeaveProcedure {
                     + "cluster remove " + host.self() + "\" there");
         }
         Map<String, String> facts = options.force() ? Map.of(FORCED, "yes") : Map.of();
-        // When resuming an interrupted attempt to leave without quorum, keep the copy of the tables that the attempt
-        // saved. Making a new copy would be unsafe: the other members may have removed this node meanwhile, and its log
-        // is then no longer reliable.
+        // If an interrupted attempt to leave is resumed without quorum, reuse the copy of the tables that it saved. A
+        // new copy would be unsafe: the other members may have removed this node in the meantime, which makes its log
+        // unreliable.
         boolean copyAlreadySaved = unfinished != null
                 && unfinished.kind() == MembershipJournal.Kind.LEAVE
                 && status.role() == NodeRole.NO_QUORUM;
@@ -215,8 +219,8 @@ final class LeaveProcedure {
     }
 
     /**
-     * Creates a stand-alone identity and makes its directory the current one. This needs no open log, so it can also
-     * run at startup.
+     * Creates a new identity for this node as a stand-alone node, and swaps the directory of that identity with the
+     * current cluster directory. The Raft log need not be open, so this method can also run at startup.
      */
     static void exchange(MembershipDirectories directories, Instant now, SecureRandom random, CrashPoint crashes)
             throws IOException {

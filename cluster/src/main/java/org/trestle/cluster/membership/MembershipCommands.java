@@ -124,9 +124,9 @@ public final class MembershipCommands implements Membership {
             if (invited != null) {
                 return joinProcedure.join(member, invited, dropData, expelled(), progress);
             }
-            // Before looking up the trust bundle credential, check whether this join is already in progress or
-            // finished. Such a join needs no credential, and the lookup could fail because this node's certificate may
-            // have changed since the join began.
+            // Check for an earlier join through this member before looking up this node's certificate in the trust
+            // bundle. A join that is in progress or finished needs no certificate, and the lookup could fail if the
+            // certificate has changed since that join began.
             CompletionStage<Void> existingJoin = expelled() ? null : joinProcedure.joinedThrough(member, progress);
             return existingJoin != null
                     ? existingJoin
@@ -201,7 +201,8 @@ public final class MembershipCommands implements Membership {
     private CompletionStage<Void> leaving(LeaveProcedure.LeaveOptions leaveOptions) {
         CompletableFuture<Void> known = new CompletableFuture<>();
         if (host.status().role() == NodeRole.NO_QUORUM && !expelled()) {
-            // Wait until the node accepts connections, learns that it was removed, or times out.
+            // This node has no quorum. Wait until it regains quorum or learns that it was removed from the cluster, but
+            // no longer than the timeout.
             settled().whenComplete((asked, late) -> known.complete(null));
             queryStatus().thenAccept(expelled -> {
                 if (expelled) {
@@ -215,8 +216,8 @@ public final class MembershipCommands implements Membership {
     }
 
     /**
-     * Waits briefly for a quorum. A node that has just started may not have heard from the others yet, which is no
-     * reason to refuse or abandon a command.
+     * Waits briefly for a quorum if this node has none. A node that has just started may not have heard from the other
+     * members yet, and an operator's command should not fail for that reason.
      */
     private CompletionStage<Void> settled() {
         return host.status().role() == NodeRole.NO_QUORUM && !expelled()
@@ -324,14 +325,14 @@ public final class MembershipCommands implements Membership {
         return reportedStatus != null;
     }
 
-    /** A command that may read files before it begins. */
+    /** A membership command. Starting it may read files and can therefore throw. */
     private interface Procedure {
         CompletionStage<Void> begin() throws IOException, MembershipException;
     }
 
     private CompletionStage<Void> exclusively(Procedure procedure) {
-        // After a restart, the node automatically resumes an interrupted procedure. A command that the operator repeats
-        // at that time waits until the resumed procedure has ended.
+        // Wait until any interrupted procedure that the node resumed at startup has ended, and then run the operator's
+        // command.
         return resuming.handle((done, failure) -> begin(procedure)).thenCompose(stage -> stage);
     }
 

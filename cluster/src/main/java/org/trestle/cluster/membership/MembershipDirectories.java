@@ -30,7 +30,9 @@ public final class MembershipDirectories {
     /** The directory with the identity and log that this node had in the cluster that it has just left. */
     public final Path left;
 
-    /** A copy of the current membership's log, for reading it without a quorum. */
+    /**
+     * The directory for a temporary copy of the Raft log, from which the node recovers its data when it has no quorum.
+     */
     public final Path copy;
 
     public MembershipDirectories(Path data) {
@@ -54,13 +56,13 @@ public final class MembershipDirectories {
 
     /**
      * Returns whether this node created the current cluster and has not yet confirmed that the cluster's CA is stored
-     * in the Raft log. If the log is missing at startup, a new, empty one may be created only while this is true.
+     * in the Raft log. Only in this phase may a node that finds no log at startup create an empty one.
      */
     public boolean isBootstrapping() {
         return Files.exists(current.resolve(BOOTSTRAP_CA_FILE));
     }
 
-    /** Returns the CA that {@link #bootstrap} created. */
+    /** Returns the encoded certificate authority (CA) that {@link #bootstrap} created and saved in a local file. */
     public byte[] bootstrapCa() throws IOException {
         return Files.readAllBytes(current.resolve(BOOTSTRAP_CA_FILE));
     }

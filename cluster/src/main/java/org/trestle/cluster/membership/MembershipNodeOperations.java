@@ -47,8 +47,9 @@ public interface MembershipNodeOperations {
     Set<String> tableNames();
 
     /**
-     * Returns the position from which this node continues to number stored records (bulk data outside the replicated
-     * state) if it leaves the cluster. Returns null if no record has been committed yet. May block.
+     * Returns the starting position of the record sequence that this node will use if it leaves the cluster. Records
+     * are bulk data that is stored outside the replicated state. Returns null if no record has been committed yet. May
+     * block.
      */
     default @Nullable StoreRecordSequenceHead forkRecords() throws IOException {
         return null;

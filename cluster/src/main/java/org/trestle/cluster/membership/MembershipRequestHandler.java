@@ -66,8 +66,8 @@ public final class MembershipRequestHandler {
     private record ForwardedRequest(boolean trusted, byte[] binding, byte[] signedRequest) {}
 
     /**
-     * Returns whether connections from non-members are accepted. They are if an invitation exists, or if a removed node
-     * is on record and may still connect to learn of its removal.
+     * Returns whether this node accepts connections from non-members. It does while an invitation exists. It also does
+     * while any removal is recorded, because the removed node may still connect to learn that it was removed.
      */
     public boolean expectsNonMembers() {
         return !MembershipRows.invitations(host.tables()).isEmpty()
@@ -93,7 +93,7 @@ public final class MembershipRequestHandler {
         return leader.equals(host.self()) ? relayed(relayed) : host.callMember(leader, FORWARDED_ADMISSION, relayed);
     }
 
-    /** Handles {@link #FORWARDED_ADMISSION} from a member. */
+    /** Handles an admission request that a follower has forwarded to the leader ({@link #FORWARDED_ADMISSION}). */
     public CompletionStage<byte[]> relayed(byte[] message) {
         ForwardedRequest forwarded = FORMAT.read(
                 message,
@@ -239,7 +239,9 @@ public final class MembershipRequestHandler {
         }
     }
 
-    /** Handles {@link TableDiffProtocol#SUBJECT} from a joining node. */
+    /**
+     * Handles a joining node's request to compare its rows with the cluster's rows ({@link TableDiffProtocol#SUBJECT}).
+     */
     public CompletionStage<byte[]> compare(byte[] message, byte[] binding, boolean trusted) {
         AdmissionProtocol.SignedRequest signedRequest = AdmissionProtocol.SignedRequest.decode(message);
         TableDiffProtocol.DiffRequest diffRequest = TableDiffProtocol.DiffRequest.decode(signedRequest.body());
@@ -276,7 +278,10 @@ public final class MembershipRequestHandler {
         });
     }
 
-    /** Handles {@link #CLUSTERED} from a node that holds a certificate from the trust bundle. */
+    /**
+     * Tells another node whether this node already belongs to a cluster ({@link #CLUSTERED}). The other node must have
+     * presented a certificate from the trust bundle.
+     */
     public CompletionStage<byte[]> clustered(boolean trusted) {
         return trusted
                 ? CompletableFuture.completedFuture(BootstrapDiscovery.answer(MembershipRows.clustered(host.tables())))
@@ -301,7 +306,10 @@ public final class MembershipRequestHandler {
         });
     }
 
-    /** Handles {@link #MOVED}. */
+    /**
+     * Handles a member's notification of its new address ({@link #MOVED}) by committing that address to the membership
+     * table.
+     */
     public CompletionStage<byte[]> moved(NodeId from, byte[] encodedMember) {
         Instant until = host.timers().now().plus(ADMISSION_TIMEOUT);
         MembershipRows.Joining row = FORMAT.read(

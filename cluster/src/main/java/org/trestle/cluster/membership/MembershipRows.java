@@ -19,7 +19,7 @@ import org.trestle.cluster.api.VersionedEncoding;
 public final class MembershipRows {
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
-    /** The table's name. */
+    /** The name of the replicated table that holds the membership metadata. */
     public static final String TABLE = "cluster";
 
     /** The key of the cluster's CA, including its private key, so that every member can admit nodes. */
@@ -168,7 +168,10 @@ public final class MembershipRows {
         return found;
     }
 
-    /** Returns the change that deletes a node's admission row, or an empty change if it has none. */
+    /**
+     * Returns a change that deletes the row which lists a node as admitted but still joining. The change is empty if
+     * there is no such row.
+     */
     public static Change settled(Tables tables, NodeId node) {
         Row row = tables.get(TABLE, joiningKey(node));
         return row == null

@@ -50,7 +50,7 @@ final class StepRunner {
         return this;
     }
 
-    /** Adds a step that only touches files. */
+    /** Adds a synchronous step, such as a file operation. */
     StepRunner work(String name, String message, Work work) {
         return then(name, message, () -> {
             work.run();

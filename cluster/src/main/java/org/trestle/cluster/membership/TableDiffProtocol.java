@@ -18,7 +18,9 @@ import org.trestle.cluster.api.VersionedEncoding;
 public final class TableDiffProtocol {
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
-    /** The RPC subject. A joining node includes the proof of its invitation. */
+    /**
+     * The RPC subject of a request to compare rows. The joining node sends proof of its invitation with each request.
+     */
     public static final String SUBJECT = "join.compare";
 
     /** The maximum number of rows per request. */
@@ -27,13 +29,13 @@ public final class TableDiffProtocol {
     /** The maximum bytes of keys and hashes per request. A joining node may send 64 KiB per message. */
     private static final int MAX_REQUEST_BYTES = 60_000;
 
-    /** The number of rows that share one hash in the first pass. */
+    /** The number of rows in one range. A large table is first compared range by range, with one hash per range. */
     static final int ROWS_PER_RANGE = 500;
 
     /**
-     * The table name prefix for a request that compares ranges of rows. A member running the first release does not
-     * know this prefix, finds no such table, and reports all ranges as missing. The joining node then compares all rows
-     * individually, which that release supports.
+     * The prefix that is added to the table name in a request that compares ranges of rows instead of single rows. A
+     * member that runs the first release takes the prefixed name for an unknown table and reports every range as
+     * missing. The joining node then falls back to comparing single rows.
      */
     private static final String RANGES_PREFIX = ".ranges/";
 
@@ -130,8 +132,8 @@ public final class TableDiffProtocol {
     }
 
     /**
-     * Returns the keys that {@code tables} lacks or stores with another value. For a range request, returns the ranges
-     * that differ.
+     * Returns the keys of the request's rows that are missing from {@code tables} or have a different value there. If
+     * the request compares ranges of rows, returns the last key of each range that differs.
      */
     static List<String> missing(DiffRequest request, Tables tables) {
         if (request.table().startsWith(RANGES_PREFIX)) {
@@ -155,10 +157,11 @@ public final class TableDiffProtocol {
     }
 
     /**
-     * Compares the request's hashes of row ranges with the local {@code rows}, and returns the last key of each range
-     * that differs. The request contains only the last key of each range, so a range is assumed to start after the
-     * preceding one. The start of the request's first range is unknown, so that range may be reported even if it is
-     * equal.
+     * Compares the hashes of the request's row ranges with the local {@code rows}, and returns the last key of each
+     * range that differs.
+     *
+     * <p>The request identifies a range only by its last key, so each range is assumed to start where the previous one
+     * ends. The first range has no predecessor, so it may be reported as different even if it is equal.
      */
     private static List<String> different(DiffRequest request, List<Row> rows) {
         List<String> different = new ArrayList<>();
@@ -177,7 +180,7 @@ public final class TableDiffProtocol {
         return different;
     }
 
-    /** Encodes the answer. */
+    /** Encodes the response to a comparison request, which lists the keys that are missing or different. */
     public static byte[] encode(List<String> missing) {
         return FORMAT.write(out -> {
             out.writeInt(missing.size());
@@ -187,7 +190,7 @@ public final class TableDiffProtocol {
         });
     }
 
-    /** Decodes the answer. */
+    /** Decodes the response to a comparison request, which lists the keys that are missing or different. */
     public static List<String> decode(byte[] bytes) {
         return FORMAT.read(bytes, in -> {
             int count = in.readInt();

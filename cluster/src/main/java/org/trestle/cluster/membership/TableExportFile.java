@@ -46,9 +46,9 @@ final class TableExportFile {
     /**
      * Writes the rows of the named tables to the export file.
      *
-     * @param head the position from which the node continues to number stored records. It is exported as the only row
-     *     of {@link StoreRecordSequenceHead#TABLE}, because the other rows of that table apply only to the cluster that the node
-     *     leaves
+     * @param head the position from which the node will number stored records (bulk data) after leaving. It is the only
+     *     row of {@link StoreRecordSequenceHead#TABLE} that is exported, because the other rows apply only to the old
+     *     cluster
      */
     void save(Tables tables, Iterable<String> names, @Nullable StoreRecordSequenceHead head) throws IOException {
         DurableFiles.write(
@@ -147,9 +147,9 @@ final class TableExportFile {
         }
 
         /**
-         * Returns whether {@code row} is the exported {@link StoreRecordSequenceHead} (the position of the latest stored record) and
-         * has already been imported. An import that is repeated after a crash skips such a row, so that the position
-         * does not move backwards.
+         * Returns whether {@code row} holds the position of the latest stored record ({@link StoreRecordSequenceHead})
+         * and an earlier import has already written it. If an import is repeated after a crash, it must skip this row;
+         * otherwise the position would move backwards.
          */
         private static boolean isRestoredHead(Tables tables, Row row) {
             StoreRecordSequenceHead exported =

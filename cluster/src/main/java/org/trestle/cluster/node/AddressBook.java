@@ -82,7 +82,9 @@ final class AddressBook {
         return contacts;
     }
 
-    /** Converts the contacts to the transport's address book. */
+    /**
+     * Returns the cluster address of each node in {@code contacts} except this node, for the transport's address book.
+     */
     Map<NodeId, NodeAddress> addresses(List<AdmissionProtocol.Member> contacts) {
         Map<NodeId, NodeAddress> addressesByNode = new LinkedHashMap<>();
         for (AdmissionProtocol.Member member : contacts) {

@@ -37,14 +37,18 @@ final class LeaderTracker {
         this.listener = listener;
     }
 
-    /** @param sinceHeard returns the time since the last contact with a member, or null */
+    /**
+     * Updates the observed leader from the log's status, and notifies the listener if there was an election.
+     *
+     * @param sinceHeard returns the time since the last contact with a member, or null if there was none
+     */
     void update(LogStatus status, Function<NodeId, @Nullable Duration> sinceHeard) {
         ObservedLeader before = seen;
         NodeId leader = status.leader();
         NodeId former = before.leader();
         boolean same = leader != null && leader.equals(former) && status.term() <= before.term();
         if (same) {
-            lastLedNanos = 0; // The same leader is known again, so there was no leader change.
+            lastLedNanos = 0; // The leader and its term are unchanged, so there is no election to report.
             return;
         }
         if (former != null && lastLedNanos == 0) {

@@ -214,8 +214,8 @@ final class LocalMember {
     }
 
     /**
-     * Updates the transport's address book and the members file. Runs on the control loop, because elections need the
-     * addresses.
+     * Updates the transport's address book and the member list file. Runs on the control event loop, where client work
+     * cannot delay it, because elections need the addresses.
      */
     private void refreshNow() {
         refreshing.set(false);

@@ -48,8 +48,8 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.TlsCredential;
 
 /**
- * The local node as the join and leave procedures see it. It holds the {@link LocalMember} for the current cluster, and
- * the components that it keeps when it switches clusters.
+ * Implements the operations that the join and leave procedures perform on the local node. It holds the
+ * {@link LocalMember} for the current cluster, and the components that survive a switch to another cluster.
  */
 final class LocalNodeOperations implements MembershipNodeOperations {
     private static final Duration REQUEST_TIMEOUT = Duration.ofSeconds(10);
@@ -304,7 +304,8 @@ final class LocalNodeOperations implements MembershipNodeOperations {
     }
 
     /**
-     * Sends this node's new address to the other members if theirs is outdated. Completes even if none is reachable.
+     * Sends this node's address to another member if the cluster has an outdated address for it. The stage completes
+     * normally even if no member is reachable.
      */
     CompletionStage<Void> announceAddress() {
         LocalMember now = currentMember;

@@ -14,10 +14,12 @@ import org.trestle.cluster.log.ReplicatedLog;
 import org.trestle.cluster.membership.MembershipDirectories;
 
 /**
- * Rebuilds the state from the log of a node that has lost its cluster. A node that starts without quorum has applied
- * only its last snapshot, and one that lost quorum may hold acknowledged entries that it does not know are committed.
- * Therefore every entry in the log is applied. This works on a copy without network access, so other nodes that are
- * still alive are unaffected.
+ * Rebuilds the replicated state from the local Raft log of a node that can no longer reach its cluster.
+ *
+ * <p>Every entry in the log is applied, whether or not it is known to be committed. Without this, a node that starts
+ * without quorum would have only its last snapshot, and a node that lost quorum could miss writes that were already
+ * acknowledged. The recovery uses a copy of the log and no network, so it does not affect other nodes that are still
+ * running.
  */
 final class LogSalvager {
     private final ClusterNodeDependencies components;
@@ -29,7 +31,7 @@ final class LogSalvager {
         this.self = self;
     }
 
-    /** Must run on the file executor. */
+    /** Copies the Raft log and applies all entries of the copy. Must run on the executor for file I/O. */
     CompletionStage<Void> read() {
         MembershipDirectories directories = components.directories();
         try {

@@ -45,7 +45,10 @@ record MemberEventReporter(NodeId self, String name, ClusterState state, Livenes
         }
     }
 
-    /** Reports that this node itself was fenced. */
+    /**
+     * Called when this node starts or stops serving. If it stopped because it was fenced, reports it to the listener as
+     * down.
+     */
     void serving(boolean now) {
         Liveness.@Nullable Fence fence = liveness.fence();
         if (!now && fence != null) {

@@ -30,16 +30,18 @@ final class NodeAnnouncer implements LivenessCommands {
     private final IntSupplier level;
 
     /**
-     * Whether this process has already declared the node up once. If so, the sessions that the session directory lists
-     * for this node belong to this process and are still in its memory.
+     * Whether this process has already committed an entry that declares the node up. If so, the node's sessions in the
+     * session directory were created by this process and are still in its memory.
      */
     private volatile boolean hasAnnounced;
 
     private volatile String rejection = "";
 
     /**
-     * @param memory supplies the change that records this node's memory limit, which is committed before the node
-     *     counts as up; supplies null if the limit is already recorded
+     * Creates an announcer for the member {@code self}.
+     *
+     * @param memory supplies a change that records this node's memory limit, or null if the limit is already recorded.
+     *     The change is committed before the node counts as up
      */
     NodeAnnouncer(
             MemberCommandSubmitter nodes,

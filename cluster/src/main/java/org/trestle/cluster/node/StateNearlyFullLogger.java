@@ -16,7 +16,10 @@ final class StateNearlyFullLogger {
         this.state = state;
     }
 
-    /** Logs a change of the alarm state. Call it after every applied batch. */
+    /**
+     * Logs a message if the replicated state has become nearly full or has room again. Call it after every applied
+     * batch.
+     */
     void check() {
         StateUsage use = state.get();
         if (use.alarm() == raised) {

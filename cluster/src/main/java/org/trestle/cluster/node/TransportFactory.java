@@ -28,7 +28,7 @@ interface TransportFactory extends AutoCloseable {
         /** Returns whether joining nodes are expected and therefore admitted. Called for each connection. */
         boolean open();
 
-        /** Returns the bundle whose certificate holders may join without an invitation. */
+        /** Returns the trust bundle. A node that holds one of its certificates may join without an invitation. */
         TrustBundleStore trust();
 
         /**

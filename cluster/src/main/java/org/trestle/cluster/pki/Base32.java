@@ -31,7 +31,10 @@ public final class Base32 {
         return text.toString();
     }
 
-    /** Returns null if the text has a character outside the alphabet or does not encode whole bytes. */
+    /**
+     * Decodes Base32 text. Returns null if the text has a character outside the alphabet or does not encode whole
+     * bytes.
+     */
     public static byte @Nullable [] decode(String text) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream();
         int buffer = 0;

@@ -11,8 +11,8 @@ import java.util.concurrent.CompletableFuture;
 import org.trestle.cluster.time.Timers;
 
 /**
- * Handles append requests from the leader: checks them with the safety guards and flushes the entries before
- * acknowledging them. Runs on the Raft thread.
+ * Handles append requests from the leader. It validates each request with {@link RaftSafetyGuards}, and flushes the
+ * entries to disk before acknowledging them. Runs on the Raft thread.
  */
 final class AppendHandler {
     private final RaftContext raft;
@@ -27,7 +27,7 @@ final class AppendHandler {
     private long leaderCommitTerm;
     private long leaderCommit;
 
-    /** The collaborators that take part in an append. */
+    /** The objects that {@link AppendHandler} needs to handle append requests. */
     record Dependencies(
             RaftContext raft,
             RaftSafetyGuards guards,
@@ -128,8 +128,8 @@ final class AppendHandler {
     }
 
     /**
-     * Applies up to the lower of the commit index and the match index, because the commit notification may arrive
-     * before the entries.
+     * Applies the committed entries, but only up to the last entry that is known to match the leader's log. The
+     * leader's commit index can be higher than that, because it may arrive before the entries do.
      */
     private void apply() {
         if (leaderCommitTerm != matchedTerm

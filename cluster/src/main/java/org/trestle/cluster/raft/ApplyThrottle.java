@@ -85,8 +85,8 @@ final class ApplyThrottle extends RaftServiceManager {
     }
 
     private void enqueueMore() {
-        // Set the flag before reading the number of entries in flight. The thread that lowers that number then
-        // sees the flag and calls this method again.
+        // Set the "behind" flag before reading inFlight. A thread that decrements inFlight concurrently then sees the
+        // flag and calls this method again.
         behind = enqueuedIndex < targetIndex;
         if (!behind || stepping || inFlight.get() >= MAX_READ_AHEAD_ENTRIES) {
             return;
@@ -98,7 +98,8 @@ final class ApplyThrottle extends RaftServiceManager {
         behind = enqueuedIndex < targetIndex;
         if (behind) {
             stepping = true;
-            // Continue in a new task, which runs after the tasks that read the entries enqueued above.
+            // More entries remain. Enqueue them in a later run of this method, so that the Raft thread first reads the
+            // entries that were just enqueued.
             raft.getThreadContext().execute(() -> {
                 stepping = false;
                 enqueueMore();

@@ -141,8 +141,8 @@ final class AtomixLog implements ReplicatedLog {
         view = new LogStatusBuilder(raft, handler, clock, replica, link, leadershipTransfer, timers);
         link.attach(raft, handler::serve);
         loss.attach(raft);
-        // A timeout completes the futures of clients' commands. Their callbacks must run on a client event loop, not on
-        // a control thread.
+        // Run the command timeouts on a client event loop. A timeout completes the command's future, and the callbacks
+        // of that future do client work, which must stay off the control threads.
         Timers commandTimers = settings.transport().loop() instanceof EventLoop loop ? timers.on(loop) : timers;
         batcher = new CommandBatcher(
                 MemberIds.number(settings.self()),
@@ -266,8 +266,8 @@ final class AtomixLog implements ReplicatedLog {
     }
 
     /**
-     * Notifies the followers of a new commit index. Atomix commits nothing while the constructor runs, so
-     * {@code commitNotifier} is always set by the time this is called.
+     * Notifies the followers of a new commit index. {@code commitNotifier} is already initialized here, because Atomix
+     * commits nothing while the constructor of this class runs.
      */
     private void committed() {
         commitNotifier.notifyFollowers();
@@ -478,7 +478,7 @@ final class AtomixLog implements ReplicatedLog {
             raft.transition(RaftServer.Role.INACTIVE);
             raft.getLogWriter().flush();
             appends.markCommitted();
-            // Atomix stops its threads from within close, so it must not run on one of them.
+            // Close Atomix from a new thread, because closing it stops Atomix's own threads, including the current one.
             new Thread(() -> finish(done), "raft-close-" + self.id()).start();
         });
         return done;

@@ -26,7 +26,8 @@ final class BatchDeduplicator {
             return null;
         }
         if (batch.session() < seen.session || batch.last() < seen.last) {
-            return NONE; // An old duplicate or a batch of an ended session; no caller awaits its results.
+            // The batch is an old duplicate or belongs to an ended session, so no caller awaits its results.
+            return NONE;
         }
         return batch.last() == seen.last ? seen.results : null;
     }

@@ -221,7 +221,7 @@ final class CachingRaftLog extends RaftLog {
             if (entry == null) {
                 entry = files().next();
             } else {
-                close(); // the reader has caught up; release the file reader's buffer of more than a mebibyte
+                close(); // The entry is cached, so close the file reader to free its buffer of over a mebibyte.
             }
             last = entry;
             next = entry.index() + 1;

@@ -273,8 +273,8 @@ final class CommandBatcher {
             sweeping = !queue.isEmpty() || !urgent.isEmpty() || !sent.isEmpty();
             more = sweeping;
         }
-        // Fail the commands that were sent before those that were only queued. Callers retry in the order of the
-        // failures, so this preserves the order of the commands.
+        // Fail the commands that were already sent first, and the unsent commands afterwards. Callers retry in the
+        // order of the failures, so the retries keep the original order of the commands.
         unknown.forEach(waiting -> waiting.result.completeExceptionally(new ClusterUnavailableException(
                 "no quorum of the cluster answered in time; the command may have taken effect or not")));
         unsent.forEach(waiting -> {

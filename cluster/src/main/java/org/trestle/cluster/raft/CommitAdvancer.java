@@ -7,11 +7,12 @@ import java.lang.reflect.Field;
 import java.lang.reflect.Method;
 
 /**
- * Commits the entries that a quorum has, regardless of which response reported them. Atomix advances the commit index
- * only on a response to a request with entries. If that response is late or lost, later heartbeat responses still
- * update the member's match index, but Atomix commits nothing. If the uncommitted entries are the first of the term,
- * the leader cannot accept commands, so no further request with entries follows and a healthy cluster stalls forever.
- * Runs on the Raft thread.
+ * Advances the leader's commit index whenever a quorum has stored further entries. Runs on the Raft thread.
+ *
+ * <p>This works around an Atomix bug. Atomix advances the commit index only when it gets the response to a request that
+ * carried entries. If that response is late or lost, the entries stay uncommitted, even though later heartbeat
+ * responses update the member's match index. A new leader accepts no commands until the first entries of its term are
+ * committed, so it would never send entries again, and a healthy cluster would stall forever.
  */
 final class CommitAdvancer {
     private final RaftContext raft;

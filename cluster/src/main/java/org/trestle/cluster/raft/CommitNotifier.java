@@ -15,9 +15,9 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerTransport;
 
 /**
- * Notifies followers of a new commit index immediately, because callers wait until all nodes have applied an entry. The
- * message is one-way, since a request would wake every node twice. If it is lost, the next append request carries the
- * index. Runs on the leader's Raft thread.
+ * Sends each new commit index to the followers immediately, because callers may be waiting until all nodes have applied
+ * an entry. The notification is a one-way message, since a request and its response would wake every node twice. If a
+ * notification is lost, the next append request carries the commit index. Runs on the leader's Raft thread.
  */
 final class CommitNotifier {
     private static final String SUBJECT = "commit";
@@ -30,8 +30,8 @@ final class CommitNotifier {
     private final Timers timers;
 
     /**
-     * For each member that still awaits the response to a batch of commands, the log index of that batch or a later
-     * index.
+     * The members that have submitted a batch of commands and still await the leader's response. Each maps to the last
+     * log index just after its batch was appended.
      */
     private final Map<MemberId, Long> unanswered = new HashMap<>();
 
@@ -55,14 +55,14 @@ final class CommitNotifier {
     }
 
     /**
-     * Records that the member's batch has just been appended. Once the batch is committed, the member needs no
-     * notification, because the response carries the commit index.
+     * Records that a batch of commands from {@code member} has just been appended. When that batch commits, the member
+     * is not notified separately, because the response to its batch carries the commit index.
      */
     void appended(MemberId member) {
         unanswered.put(member, raft.getLogWriter().getLastIndex());
     }
 
-    /** Records that the response to the member's batch is being sent. */
+    /** Records that the leader is responding to the batch of commands that {@code member} submitted. */
     void answered(MemberId member) {
         unanswered.remove(member);
     }

@@ -128,9 +128,9 @@ final class DeduplicatingStateMachine {
     }
 
     /**
-     * Captures the current state for a snapshot and keeps it in a thread-local variable, from which {@link #captured}
-     * takes it. This works because Atomix first requests the state and then creates the snapshot file, both within one
-     * call on the same thread.
+     * Captures the current state for a snapshot and stores it in a thread-local variable, where {@link #captured} later
+     * finds it. A thread-local variable works because Atomix requests the state and then creates the snapshot file on
+     * the same thread, within one call.
      */
     void capture() {
         try {
@@ -140,7 +140,7 @@ final class DeduplicatingStateMachine {
         }
     }
 
-    /** Returns and clears the image that this thread has captured, if any. */
+    /** Returns the state that {@link #capture} saved on this thread and forgets it. Returns null if there is none. */
     StateMachine.@Nullable Image captured() {
         StateMachine.Image image = CAPTURED.get();
         CAPTURED.remove();
@@ -175,7 +175,9 @@ final class DeduplicatingStateMachine {
         return new IllegalStateException(failure);
     }
 
-    /** Restores the state from a snapshot. {@code rest} is positioned after the header and is streamed. */
+    /**
+     * Restores the state from a snapshot. {@code rest} is the stream of the snapshot's bytes that follow the header.
+     */
     void restore(byte[] header, InputStream rest) {
         try {
             SnapshotBody body = SnapshotBody.of(header, rest);

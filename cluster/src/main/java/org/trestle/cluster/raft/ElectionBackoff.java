@@ -5,18 +5,20 @@ import java.time.Duration;
 import org.trestle.cluster.log.LogTuning;
 
 /**
- * Adapts the election and request timeouts. On a host so busy that responses take longer than the election timeout,
- * each election would be superseded by the next, and no leader would emerge. The timeouts therefore grow while leaders
- * do not last, and shrink when one does. The first election after a stable period uses the configured timeout. Modified
- * only on the Raft thread.
+ * Adapts the election and request timeouts to a slow host. If responses take longer than the election timeout, each
+ * election is superseded by the next, and no leader emerges. The timeouts therefore grow while elections keep
+ * recurring, and shrink again once a leader is stable. The first election after a stable period uses the configured
+ * timeout. Modified only on the Raft thread.
  */
 final class ElectionBackoff {
     /** A leader that lasts this long counts as stable. */
     static final Duration STABLE_TIME = Duration.ofSeconds(10);
     /**
-     * A leader counts as responsive once its messages have arrived within the configured election timeout for this
-     * long. The election after the loss of a responsive leader does not increase the timeouts, because short timeouts
-     * did not cause the loss. If every leader failure increased them, they would soon exceed the lease, and the next
+     * How long a leader's messages must keep arriving within the configured election timeout for the leader to count as
+     * responsive.
+     *
+     * <p>If a responsive leader fails, the following election does not increase the timeouts, because they were
+     * evidently long enough. If every leader failure increased them, they would soon exceed the lease, and the next
      * leader failure would fence all nodes.
      */
     private static final Duration RESPONSIVE_TIME = Duration.ofMillis(1500);
@@ -53,8 +55,8 @@ final class ElectionBackoff {
     }
 
     /**
-     * Returns the timeout of pre-vote and vote requests. A response is useful until the next election, so a shorter
-     * timeout has no benefit.
+     * Returns the timeout of pre-vote and vote requests, which equals the longest possible election timeout. A shorter
+     * one would have no benefit, because a response is useful until the next election starts.
      */
     Duration voteTimeout() {
         return tuning.election().multipliedBy(MAX_FACTOR);
@@ -74,8 +76,8 @@ final class ElectionBackoff {
             term = raft.getTerm();
             since = now;
         } else if (silence >= election(failedElections - 1).toNanos()) {
-            // Start measuring the leader's stability again, which postpones the next reduction of the election timeout.
-            // The reduced timeout would have expired during the current gap in quorum contact.
+            // The quorum has been silent for so long that the next shorter election timeout would have expired. Restart
+            // the stability period, which postpones the switch to that shorter timeout.
             since = now;
         } else if (now - since >= STABLE_TIME.toNanos()) {
             failedElections = Math.max(0, failedElections - 1);

@@ -57,8 +57,8 @@ final class ElectionTimer {
     }
 
     /**
-     * Starts an election now because the leader is gone. A running timer is cancelled first. Otherwise it would fire
-     * and leave a second timer behind, and this follower would keep starting elections despite a healthy leader.
+     * Starts an election now because the leader is gone. Any running election timer is cancelled first. If it were left
+     * to fire, this follower would end up with two timers, and would keep starting elections despite a healthy leader.
      */
     void fire() {
         if (!(raft.getRaftRole() instanceof FollowerRole role)) {
@@ -76,9 +76,10 @@ final class ElectionTimer {
     }
 
     /**
-     * Handles a lightweight heartbeat, which bypasses Atomix and therefore does not reset Atomix's election timer. To
-     * prevent a needless election, this method replaces that timer with one that checks, on expiry, when the leader was
-     * last heard. The replacement lasts until Atomix restarts its own timer. Runs on an event loop.
+     * Keeps this follower from starting a needless election while it receives only lightweight heartbeats. Those
+     * heartbeats bypass Atomix, so they do not reset Atomix's election timer. This method replaces that timer with one
+     * that first checks when the leader was last heard. The replacement lasts until Atomix restarts its own timer. Runs
+     * on an event loop.
      */
     void onHeartbeat() {
         if (own == null || running(raft.getRaftRole()) != own) {

@@ -10,9 +10,9 @@ import java.util.Arrays;
 import java.util.zip.CRC32C;
 
 /**
- * Stores, beside the log, the index up to which the log is known to be on disk. It distinguishes a torn entry that was
- * never acknowledged, which may be truncated, from an acknowledged one, which must be present. The mark is written
- * without fsync, so after a power failure it may be too low, but never too high.
+ * A file beside the Raft log that stores the index up to which the log is known to be on disk. The index tells whether
+ * a damaged entry may be truncated: a torn entry that was never acknowledged may be, but an acknowledged entry must be
+ * present. The file is written without fsync, so after a power failure the index may be too low, but never too high.
  */
 final class FlushedIndexFile implements AutoCloseable {
     static final String FILE = "synced";
@@ -27,7 +27,7 @@ final class FlushedIndexFile implements AutoCloseable {
         file = FileChannel.open(directory.resolve(FILE), StandardOpenOption.CREATE, StandardOpenOption.WRITE);
     }
 
-    /** Returns the mark in {@code directory}, or 0 if it is missing or unreadable. */
+    /** Returns the flushed index that is stored in {@code directory}, or 0 if the file is missing or corrupt. */
     static long read(Path directory) throws IOException {
         Path path = directory.resolve(FILE);
         byte[] bytes = Files.exists(path) ? Files.readAllBytes(path) : new byte[0];

@@ -12,14 +12,14 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets the leader append the command batches of several nodes in one replication round. A round costs one append
- * request and one fsync per node, however many entries it carries. Atomix puts all entries that one task appends into
- * the same round.
+ * Delays command batches briefly on the leader, so that the batches of several nodes share one replication round. A
+ * round costs one append request and one fsync per node, however many entries it carries. The batches are appended in a
+ * single task, which makes Atomix put them into the same round. Runs on the Raft thread.
  *
- * <p>While several nodes are submitting batches, a round starts {@link #MAX_INTERVAL} after the previous one. If each
- * of those nodes already has a batch waiting, it starts after only {@link #MIN_INTERVAL}. A node has only one batch in
- * flight, so the commands that it submits during the wait collect in its next batch. There is no wait if the cluster is
- * nearly idle or one node submits all commands. Runs on the Raft thread.
+ * <p>While several nodes are submitting batches, a round starts {@link #MAX_INTERVAL} after the previous one, or after
+ * only {@link #MIN_INTERVAL} if a batch from each of those nodes is already waiting. A node has only one batch in
+ * flight, so the commands that it submits meanwhile collect in its next batch. There is no delay if the cluster is
+ * nearly idle or one node submits all commands.
  */
 final class GroupCommit {
     private static final Duration MIN_INTERVAL = Duration.ofMillis(3);
@@ -41,7 +41,10 @@ final class GroupCommit {
         this.lastRoundNanos = nanos.getAsLong() - MAX_INTERVAL.toNanos();
     }
 
-    /** Runs {@code append}, which appends a batch of the node, now or with the next round. It must not throw. */
+    /**
+     * Runs {@code append} either now or when the next replication round starts. That task appends a batch from
+     * {@code node} to the log and must not throw.
+     */
     void add(MemberId node, Runnable append) {
         long now = nanos.getAsLong();
         lastSubmitted.put(node, now);
@@ -52,7 +55,8 @@ final class GroupCommit {
             timer = null;
         }
         Duration interval = waiting.size() < lastSubmitted.size() ? MAX_INTERVAL : MIN_INTERVAL;
-        // Atomix's timers count whole milliseconds, so a round starts up to one millisecond early.
+        // Atomix's timers count whole milliseconds. The wait is rounded down, so the next replication round may start
+        // up to one millisecond early.
         long waitMillis = interval.minusNanos(now - lastRoundNanos).toMillis();
         if (waitMillis <= 0 || lastSubmitted.size() == 1) {
             startRound();

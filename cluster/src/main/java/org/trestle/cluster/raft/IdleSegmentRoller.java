@@ -11,8 +11,9 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 
 /**
- * Rolls the log segment early while the cluster is idle. Atomix takes snapshots only of closed segments, and the
- * keep-alives of an idle cluster need weeks to fill one, so every start would replay them all. Runs on the Raft thread.
+ * Starts a new log segment early while the cluster is idle, so that the old segment can be compacted. Atomix takes
+ * snapshots only of closed segments. An idle cluster writes only keep-alive entries and needs weeks to fill a segment,
+ * so a restart would replay all those entries. Runs on the Raft thread.
  */
 final class IdleSegmentRoller {
     /**
@@ -42,7 +43,10 @@ final class IdleSegmentRoller {
         return method;
     }
 
-    /** Called before {@code entry} is appended. */
+    /**
+     * Counts consecutive keep-alive entries, and may start a new segment if they show that the cluster is idle. Called
+     * before {@code entry} is appended.
+     */
     void before(RaftLogEntry entry) {
         keepAlives = entry instanceof KeepAliveEntry ? keepAlives + 1 : 0;
         if (keepAlives < IDLE_KEEP_ALIVES) {
@@ -58,7 +62,10 @@ final class IdleSegmentRoller {
         }
     }
 
-    /** Rolls the segment as Atomix does for a full one, if it has enough entries. */
+    /**
+     * Starts a new segment if the current one has at least {@link #ENTRIES} entries. The steps are those that Atomix
+     * performs when a segment is full.
+     */
     private void rollIfLong(SegmentedJournalWriter<RaftLogEntry> log)
             throws IllegalAccessException, InvocationTargetException {
         JournalSegment<?> old = (JournalSegment<?>) segment.get(log);

@@ -21,8 +21,8 @@ import org.trestle.cluster.time.Timers;
 final class LeaderLossDetector {
     private static final Duration TURN = Duration.ofMillis(60);
     /**
-     * The maximum number of times that a follower re-examines a leader that refused a connection but whose messages
-     * still arrived afterwards.
+     * The maximum number of times that a follower checks again whether the leader is gone. Another check is needed if
+     * the leader refused a connection but was still heard from recently.
      */
     private static final int CHECKS = 3;
 
@@ -110,9 +110,10 @@ final class LeaderLossDetector {
     }
 
     /**
-     * Starts an election after the leader refused a connection, once it is clear that the leader is gone. If all
-     * connections to the leader were closed as by a process exit, the election starts at once. Otherwise this method
-     * waits for the leader to fall silent, because a recent message may have been sent before the leader exited.
+     * Starts an election once it is clear that a leader which refused a connection is gone. If the way in which its
+     * connections closed shows that its process exited, the election starts at once. Otherwise this method waits until
+     * the leader has been silent for long enough. A recent message does not prove that the leader is alive, because it
+     * may have been sent just before the exit.
      */
     private void elect(RaftContext raft, MemberId node, long term, int checks) {
         RaftMember leader = raft.getLeader();

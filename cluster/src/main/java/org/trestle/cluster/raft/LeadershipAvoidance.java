@@ -10,7 +10,10 @@ import java.time.Duration;
 final class LeadershipAvoidance {
     /** A pre-vote that starts this long after the previous one belongs to a new election. */
     private static final long NEW_ELECTION_GAP_NANOS = Duration.ofSeconds(2).toNanos();
-    /** Minimum interval between transfer attempts, which are futile if no other node can lead. */
+    /**
+     * The minimum interval between attempts to transfer leadership. It limits futile attempts while no other node can
+     * lead.
+     */
     private static final long TRANSFER_RETRY_NANOS = Duration.ofSeconds(10).toNanos();
 
     private final long abstainNanos;
@@ -21,7 +24,7 @@ final class LeadershipAvoidance {
     private boolean transferred;
     private long transferredAt;
 
-    /** @param election the election timeout */
+    /** Creates the policy for a node whose election timeout is {@code election}. */
     LeadershipAvoidance(Duration election) {
         this.abstainNanos = election.multipliedBy(4).toNanos();
     }

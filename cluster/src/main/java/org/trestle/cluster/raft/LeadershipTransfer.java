@@ -22,13 +22,13 @@ import org.trestle.cluster.time.Timers;
  */
 final class LeadershipTransfer {
     /**
-     * The message with which a leader that is transferring leadership tells the other voters to stop refusing votes on
-     * its account.
+     * The message that a leader sends to the other voters when it transfers leadership. Voters normally refuse votes
+     * while they have a healthy leader; this message allows them to vote for a successor.
      */
     static final String RELEASE = "release";
     /** Message from the leader to its successor: start an election now. */
     static final String START_ELECTION = "stand";
-    /** Response of a successor that declines because it is draining. */
+    /** The response of a node that declines to become the next leader because it is about to stop. */
     static final String DECLINED = "aside";
 
     private static final Logger LOG = LoggerFactory.getLogger(LeadershipTransfer.class);

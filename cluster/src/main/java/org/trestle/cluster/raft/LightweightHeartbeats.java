@@ -29,9 +29,10 @@ final class LightweightHeartbeats {
     /** Every this many rounds, each member gets a full Atomix heartbeat. */
     private static final int FULL_HEARTBEAT_EVERY = 30;
     /**
-     * How long, in election timeouts, the cluster must be idle with all members responding before the leader switches
-     * to the longer heartbeat interval. The wait lets late pre-vote responses arrive first. Such a response restarts
-     * Atomix's own election timer, which would expire too early for the longer interval.
+     * The number of election timeouts for which the cluster must be idle, with all members responding, before the
+     * leader switches to the longer heartbeat interval. The wait gives late pre-vote responses time to arrive. Such a
+     * response restarts Atomix's own election timer, which would expire before the next heartbeat if the interval were
+     * already longer.
      */
     private static final int STABLE_TIMEOUTS = 10;
     /**
@@ -56,16 +57,16 @@ final class LightweightHeartbeats {
     private final BooleanSupplier idle;
     private final long idleDelayNanos;
     private final long stableNanos;
-    /** The last time that a client was connected or a member was not responding normally. */
+    /**
+     * The last time at which the cluster was not idle, because a client was connected or a member was not responding
+     * normally.
+     */
     private volatile long lastActive;
     /**
-     * The delay that was added to the heartbeat interval before this round because the cluster is idle, in nanoseconds.
+     * The extra delay, in nanoseconds, that preceded the current heartbeat round. It is 0 unless the cluster is idle.
      */
     private long before;
-    /**
-     * The delay that is added to the heartbeat interval before the next round because the cluster is idle, in
-     * nanoseconds.
-     */
+    /** The extra delay, in nanoseconds, before the next heartbeat round. It is 0 unless the cluster is idle. */
     private long next;
 
     private int rounds;
@@ -113,8 +114,8 @@ final class LightweightHeartbeats {
                 transport.send(
                         from, ANSWER, message(3).writeLong(term).writeLong(sent).writeLong(SUPPORTS_IDLE_DELAY));
             }
-            // A node that is not the sender's follower does not answer. The sender then falls back to a full Atomix
-            // heartbeat, and learns the node's term from that response.
+            // If this node is not a follower of the sender, it does not answer. The sender then falls back to a full
+            // Atomix heartbeat, and learns this node's term from the response.
         });
         transport.onMessage(ANSWER, (from, body) -> {
             if (body.readableBytes() >= 2 * Long.BYTES && body.readLong() == raft.getTerm() && leads()) {
@@ -135,9 +136,9 @@ final class LightweightHeartbeats {
     }
 
     /**
-     * Returns whether this node is a follower of the sender in {@code term}. The role must be checked as well as the
-     * leader and the term, because a deposed leader keeps its role until an Atomix request arrives, even if it already
-     * knows its successor.
+     * Returns whether this node is a follower of {@code from} in {@code term}. Comparing the leader and the term is not
+     * enough: a deposed leader may already know its successor, but keeps the leader role until it receives an Atomix
+     * request.
      */
     private boolean follows(NodeId from, long term) {
         RaftMember leader = raft.getLeader();
@@ -198,8 +199,8 @@ final class LightweightHeartbeats {
         if (answered == null || overdue(answered, now) || rounds % FULL_HEARTBEAT_EVERY == 0 || isBehind(member)) {
             return false;
         }
-        // Record the lightweight response in Atomix too, because Atomix makes the leader step down if it sees no
-        // responses for a while.
+        // Tell Atomix when the member last answered a lightweight heartbeat. Atomix does not see those answers, and
+        // would make the leader step down for lack of responses.
         member.setResponseTime(
                 System.currentTimeMillis() - Duration.ofNanos(now - answered).toMillis());
         return true;

@@ -9,9 +9,9 @@ import org.slf4j.LoggerFactory;
 import org.trestle.cluster.disk.DurableFiles;
 
 /**
- * Flushes log writes to disk, including the directory entry of a new segment. Atomix never does, because its
- * flush-on-commit option does not reach its journal. A disk failure stops the process, because Atomix would swallow the
- * exception. Runs on the Raft thread.
+ * Flushes log writes to disk, including the directory entry of a new segment file. Atomix itself never flushes, because
+ * it does not pass its flush-on-commit option on to its journal. If a flush fails, this class stops the process,
+ * because Atomix would swallow the exception. Runs on the Raft thread.
  */
 final class LogFlusher {
     private static final Logger LOG = LoggerFactory.getLogger(LogFlusher.class);
@@ -36,7 +36,7 @@ final class LogFlusher {
         written = true;
     }
 
-    /** Does nothing if there were no writes since the last flush. */
+    /** Flushes the log to disk. Does nothing if there were no writes since the last flush. */
     void flush() {
         if (!written) {
             return;

@@ -9,10 +9,11 @@ import io.atomix.storage.journal.SegmentedJournalReader;
 import java.util.Collection;
 
 /**
- * Manages Atomix's log readers, each of which buffers about a megabyte. After a truncation, Atomix resets only the
- * readers beyond the truncation point. A reader before it keeps the old entries in its buffer and passes them to the
- * state machine instead of the new ones. Atomix also replaces members' readers without closing them. Runs on the Raft
- * thread.
+ * Works around two defects of Atomix's log readers, each of which buffers about a megabyte. Runs on the Raft thread.
+ *
+ * <p>First, after the log is truncated, Atomix resets only the readers that are beyond the truncation point. Any other
+ * reader may still have truncated entries in its buffer, and would pass them to the state machine. Second, Atomix
+ * replaces the readers that it uses for replication without closing them.
  */
 final class LogReaders {
     private final RaftContext raft;

@@ -26,16 +26,16 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.time.Timers;
 
 /**
- * Adds this node to the Raft configuration as a voter, and removes members from it. Each step is retried until its
- * effect is observed. A response alone is not sufficient, because Atomix changes a member before the change is
- * committed. Runs on the Raft thread.
+ * Changes the Raft configuration: adds this node as a voter, or removes a member. Each step is retried until its effect
+ * is observed. A response alone does not prove success, because Atomix updates its in-memory configuration before the
+ * change is committed. Runs on the Raft thread.
  */
 final class MembershipChange {
     private static final Logger LOG = LoggerFactory.getLogger(MembershipChange.class);
     private static final Duration RETRY_DELAY = Duration.ofMillis(50);
     /**
-     * How many checks may find this node's promotion to voter unconfirmed by the leader before the node requests the
-     * promotion again.
+     * This node repeats its request for promotion to voter after this many checks in which the leader has not confirmed
+     * the promotion.
      */
     private static final int MAX_UNCONFIRMED_CHECKS = 10;
 
@@ -167,8 +167,8 @@ final class MembershipChange {
 
         private void promote() {
             Configuration known = raft.getCluster().getConfiguration();
-            // A lagging voter would delay every commit, so request promotion only after applying the entry that added
-            // this node.
+            // Request promotion to voter only after this node has applied the entry that added it to the cluster. A
+            // voter that lags behind would delay every commit.
             if (raft.getLeader() == null || raft.getLastApplied() < known.index()) {
                 later(this::step);
                 return;
@@ -214,10 +214,10 @@ final class MembershipChange {
         }
 
         /**
-         * Requests a change of this node's member type. The request must state the index and term of the current
-         * configuration, so this method first obtains them from the leader's response to a join request. The local copy
-         * of the configuration cannot be used: a leader sends configurations to its followers under its own term, so
-         * the copy may have the wrong term.
+         * Asks the leader to change this node's member type. The request must state the index and term of the current
+         * Raft configuration, so this method first sends a join request and takes both values from the response. This
+         * node's own copy of the configuration may have the wrong term, because a leader labels the configurations that
+         * it sends to followers with its own term.
          */
         private void become(RaftMember.Type type) {
             sendRequest(

@@ -30,8 +30,8 @@ final class PreVotePolicy {
     private final QuorumContactTracker clock;
     private final Timers timers;
     /**
-     * A leader that refuses connections counts as silent after this time, when its next heartbeat is overdue, instead
-     * of after a full election timeout.
+     * How long a leader that refuses connections must be silent before this node grants pre-votes. This is the time
+     * after which the next heartbeat is overdue, which is shorter than the election timeout.
      */
     private final Duration overdueAfter;
 
@@ -60,8 +60,8 @@ final class PreVotePolicy {
     }
 
     /**
-     * Records that this node has started an election after losing its leader. For a short time it then takes precedence
-     * over candidates that come later in the {@linkplain LeaderLossDetector order of the followers}.
+     * Records that this node has started an election after losing its leader. For one election timeout, it then refuses
+     * pre-votes to candidates with a higher node ID, whose {@linkplain LeaderLossDetector turn} comes later.
      */
     void beginCandidacy() {
         candidacyUntil = timers.nanos() + raft.getElectionTimeout().toNanos();
@@ -91,10 +91,13 @@ final class PreVotePolicy {
     }
 
     /**
-     * Returns whether the candidate must yield to this node's own election. Followers start elections in the order of
-     * their IDs, but on a busy host a later one may begin its pre-vote before it has received this node's. If both
-     * granted each other's pre-votes, they would split the vote. A candidate with a more up-to-date log need not yield,
-     * because it would not vote for this node.
+     * Returns whether to refuse a candidate's pre-vote so that this node's own election can finish first. Followers
+     * start elections in the order of their IDs. On a busy host, however, a follower with a higher ID may start before
+     * it has received this node's pre-vote request. If the two granted each other's pre-votes, they would split the
+     * vote.
+     *
+     * <p>A candidate with a more up-to-date log is never refused for this reason, because it would not vote for this
+     * node.
      */
     private boolean hasLaterTurn(PollRequest request) {
         Indexed<RaftLogEntry> last = raft.getLogWriter().getLastEntry();
@@ -129,8 +132,8 @@ final class PreVotePolicy {
     }
 
     private CompletableFuture<PollResponse> delegatePreVote(PollRequest request) {
-        // Treat the leader as lost, because this node would otherwise refuse the vote request that follows the
-        // pre-vote.
+        // Treat the current leader as lost from now on. Otherwise this node could grant the pre-vote and then refuse
+        // the candidate's actual vote request.
         clock.giveUpLeader();
         return raft.getRaftRole().onPoll(request);
     }

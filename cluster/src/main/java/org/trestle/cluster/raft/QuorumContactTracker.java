@@ -17,9 +17,9 @@ import java.util.concurrent.atomic.AtomicLong;
  */
 final class QuorumContactTracker {
     /**
-     * Followers treat the leader as lost when its last known quorum contact is this many election timeouts old. The
-     * leader itself steps down one timeout later. Followers do not wait for that, because a delayed link may take much
-     * longer to tell them.
+     * A follower treats the leader as lost when the leader's last known contact with a quorum is this many election
+     * timeouts old. The leader steps down by itself one timeout later. Followers do not wait for that, because on a
+     * slow link the news could take much longer to reach them.
      */
     private static final int MAX_LAG_TIMEOUTS = 3;
 
@@ -42,17 +42,17 @@ final class QuorumContactTracker {
     }
 
     /**
-     * Returns the send time of the latest request that the member has answered. If the member has answered none,
-     * returns {@code heard}, the time of the last traffic from it. If that is 0 (unknown) too, returns the time at
-     * which this node became leader.
+     * Returns the time of the last confirmed contact with a member, which is the send time of the latest request that
+     * it has answered. If it has answered none, the result is {@code heard}, the time of the last traffic from it. If
+     * {@code heard} is 0 (unknown), the result is the time at which this node became leader.
      */
     long answered(MemberId member, long heard) {
         return acks.getOrDefault(member, heard == 0 ? started : heard);
     }
 
     /**
-     * Records a message from the leader, received at {@code now}, whose last quorum contact was {@code age} nanoseconds
-     * earlier.
+     * Records that a message from the leader arrived at {@code now}. The message reports that the leader's last contact
+     * with a quorum was {@code age} nanoseconds ago.
      */
     void heardLeader(long now, long age) {
         if (!everHeard) {
@@ -63,7 +63,10 @@ final class QuorumContactTracker {
         lastQuorumContact.accumulateAndGet(now - Math.max(0, age), Math::max);
     }
 
-    /** Records that the leader, which may be this node, delays its next heartbeat by this many nanoseconds. */
+    /**
+     * Records that the leader, which may be this node, delays its next heartbeat by {@code delayNanos} because the
+     * cluster is idle.
+     */
     void leaderAnnouncedDelay(long now, long delayNanos) {
         idleUntil = now + delayNanos;
         idleDelay = delayNanos;
@@ -75,18 +78,20 @@ final class QuorumContactTracker {
     }
 
     /**
-     * Returns the nanoseconds since the leader was heard, or since its announced idle delay ended. Returns the maximum
-     * value if the leader was never heard or is considered lost.
+     * Returns how long the leader has been silent, in nanoseconds. Any heartbeat delay that the leader announced for an
+     * idle cluster does not count as silence. Returns {@link Long#MAX_VALUE} if the leader was never heard or is
+     * considered lost.
      */
     long leaderSilence(long now) {
         return everHeard ? Math.min(now - leaderHeard, now - idleUntil) : Long.MAX_VALUE;
     }
 
     /**
-     * Returns whether the leader's messages still arrive, but so late that this follower's lease will expire, for
-     * example on a saturated link. The test is that the last known quorum contact is between {@link #MAX_LAG_TIMEOUTS}
-     * and twice that many election timeouts old. An even older contact means that this node itself was disconnected or
-     * paused, so the result is then false.
+     * Returns whether the leader's messages arrive so late that this follower's lease will expire, for example on a
+     * saturated link.
+     *
+     * <p>The result is true if the last known quorum contact is more than {@link #MAX_LAG_TIMEOUTS} election timeouts
+     * old, but less than twice that. An even older contact means that this node itself was disconnected or paused.
      */
     boolean leaderLags(long now, Duration election) {
         long lag = now - lastQuorumContact.get() - 2 * idleDelay;
@@ -122,7 +127,7 @@ final class QuorumContactTracker {
         return leading ? asLeader(self, members, now) : lastQuorumContact.get();
     }
 
-    /** Returns the time of the last quorum contact as the leader of {@code members}. */
+    /** Returns the last time at which this node, as the leader, was in contact with a quorum of {@code members}. */
     long asLeader(MemberId self, Collection<RaftMember> members, long now) {
         List<Long> heard = new ArrayList<>();
         for (RaftMember member : members) {

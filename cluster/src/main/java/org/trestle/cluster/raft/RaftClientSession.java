@@ -25,9 +25,9 @@ import org.slf4j.LoggerFactory;
 import org.trestle.cluster.time.Timers;
 
 /**
- * This node's Raft client session. It sends one batch at a time to the current leader, retries until the batch is
- * committed, and sends keep-alives. Atomix's own client waits seconds between attempts; this one waits milliseconds.
- * Runs on the Raft thread.
+ * This node's Raft client session. It sends one batch of commands at a time to the current leader, retries until the
+ * batch is committed, and sends keep-alives. It replaces Atomix's own client, which waits seconds instead of
+ * milliseconds between attempts. Runs on the Raft thread.
  */
 final class RaftClientSession {
     /** The only operation of the state machine. Its value is a {@link CommandBatch}. */

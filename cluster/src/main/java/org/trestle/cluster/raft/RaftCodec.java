@@ -13,7 +13,10 @@ import java.nio.ByteBuffer;
 final class RaftCodec {
     static final byte VERSION = 1;
 
-    /** The value of {@link Envelope#second} in a request whose sender reads the compact version. */
+    /**
+     * The value of {@link Envelope#second} with which a request announces that its sender can read the compact message
+     * format ({@link CompactRaftCodec}).
+     */
     static final long READS_COMPACT = 1;
 
     private static final byte COMPACT_VERSION = 2;
@@ -21,13 +24,13 @@ final class RaftCodec {
     private static final int HEADER = 1 + 8 + 8;
 
     /**
-     * A message with its metadata.
+     * A Raft message with two metadata fields, whose meaning depends on the type of the message.
      *
-     * @param message one of Atomix's protocol classes
-     * @param first in an append, the nanoseconds since the leader's last quorum contact; in a poll, 1 if the leader
-     *     refuses connections; in a client response, the leader's term
-     * @param second in a client response, the leader's commit index; in a request, {@link #READS_COMPACT}, which
-     *     earlier releases ignore, or 0
+     * @param message an instance of one of Atomix's protocol classes
+     * @param first in an append request, the nanoseconds since the leader's last quorum contact; in a pre-vote request,
+     *     1 if the leader refuses connections; in a response to a client, the leader's term
+     * @param second in a response to a client, the leader's commit index; in a request, either {@link #READS_COMPACT}
+     *     or 0. Earlier releases ignore {@code READS_COMPACT}
      */
     record Envelope(Object message, long first, long second) {}
 

@@ -48,7 +48,7 @@ final class RaftHandler {
     private final GroupCommit groupCommit;
     private volatile long settledAt = Long.MAX_VALUE;
 
-    /** The handler's collaborators. */
+    /** The objects that {@link RaftHandler} needs to handle messages. */
     record Dependencies(
             AppendHandler appends,
             CommitNotifier commitNotifier,
@@ -98,9 +98,8 @@ final class RaftHandler {
             CompletableFuture<?> admitted = admit(from, message);
             if (message.message() instanceof CommandRequest) {
                 dependencies.commitNotifier.appended(from);
-                // When the future completes, the command is committed. Record on disk (in the FlushedIndexFile) that
-                // the log is
-                // durable up to this entry before responding.
+                // The future completes when the command is committed. Before responding, record in the FlushedIndexFile
+                // that the log is on disk up to this entry.
                 admitted.whenCompleteAsync(
                         (response, error) -> {
                             dependencies.commitNotifier.answered(from);
@@ -143,8 +142,8 @@ final class RaftHandler {
             return CompletableFuture.completedFuture(RaftMessageSender.RETIRED);
         }
         if (member != null && member.getFailureCount() > 0) {
-            // The member is reachable again. Without this reset, the leader would wait for up to a minute before it
-            // contacts the member.
+            // A message from the member shows that it is reachable again, so reset its failure count. Otherwise the
+            // leader would back off for up to a minute before contacting it.
             member.resetFailureCount();
         }
         if (message instanceof AppendRequest request) {

@@ -24,7 +24,10 @@ import org.trestle.cluster.time.Timers;
 import org.trestle.cluster.transport.PeerException;
 import org.trestle.cluster.transport.PeerTransport;
 
-/** Sends Raft messages, each with an explicit timeout, and records the responses in the quorum clock. Thread-safe. */
+/**
+ * Sends Raft messages, each with an explicit timeout, and reports the responses to the {@link QuorumContactTracker}.
+ * Thread-safe.
+ */
 final class RaftMessageSender implements RaftProtocolAdapter.Sender {
     static final String SUBJECT = "raft";
     /** The response that tells the sender of a Raft message that it has been removed from the cluster. */
@@ -141,7 +144,8 @@ final class RaftMessageSender implements RaftProtocolAdapter.Sender {
                 .toCompletableFuture()
                 .whenComplete((bytes, failure) -> {
                     if (failure != null) {
-                        // Stop using the compact format: the member may now run an older release.
+                        // The request failed, so stop using the compact message format for this member. It may have
+                        // restarted with an older release that cannot read that format.
                         compactReaders.remove(to);
                     } else if (RaftCodec.isCompact(bytes)) {
                         compactReaders.add(to);
@@ -191,10 +195,12 @@ final class RaftMessageSender implements RaftProtocolAdapter.Sender {
     }
 
     /**
-     * Returns the age of the quorum contact that this leader reports to member {@code to}, which renews its lease from
-     * that value. It is the time since the leader last heard a quorum or last heard this member, whichever is longer.
-     * Thus a member that hears the leader but cannot reach it loses its lease, as it must, because the leader will
-     * declare it lost.
+     * Returns the age of the last quorum contact that this leader reports to member {@code to}. The member measures its
+     * lease from that contact.
+     *
+     * <p>The age is the time since the leader last heard from a quorum, or since it last heard from this member,
+     * whichever is longer. A member that can receive from the leader but cannot send to it therefore loses its lease.
+     * That is necessary, because the leader will declare such a member lost.
      */
     long quorumAge(RaftContext raft, MemberId to) {
         long now = timers.nanos();
@@ -233,8 +239,8 @@ final class RaftMessageSender implements RaftProtocolAdapter.Sender {
             clock.acknowledged(from, sent);
         }
         if (RaftSafetyGuards.wantsSnapshot(request, response)) {
-            // The member rejected entries that would leave a gap in its log, so it lacks the snapshot that Atomix
-            // believes it has sent. Make Atomix send the snapshot again.
+            // The member rejected the entries because they would leave a gap in its log. It therefore lacks the
+            // snapshot, although Atomix believes that it was delivered. Make Atomix send the snapshot again.
             raft.getThreadContext().execute(() -> {
                 RaftMemberContext member = raft.getCluster().getMemberState(from);
                 if (member != null) {

@@ -43,9 +43,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * The outgoing side of Atomix's protocol. Handler registrations are ignored, because {@link RaftHandler} passes
- * incoming messages through the guards to the role itself. Sessions publish no events, so there is nothing to publish
- * or reset.
+ * Implements Atomix's protocol interface for outgoing messages only. The methods that register handlers do nothing,
+ * because {@link RaftHandler} dispatches incoming messages itself. The methods that publish or reset session events
+ * also do nothing, because Trestle's Raft sessions have no events.
  */
 final class RaftProtocolAdapter implements RaftServerProtocol {
     private final Sender sender;

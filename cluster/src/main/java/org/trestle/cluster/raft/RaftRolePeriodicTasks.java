@@ -5,7 +5,10 @@ import java.time.Duration;
 import org.trestle.cluster.log.LogException;
 import org.trestle.cluster.time.Timers;
 
-/** The periodic tasks that Atomix's roles omit and that require reflection. Runs on the Raft thread. */
+/**
+ * Periodic tasks that correct Atomix's behavior through reflection: they keep the election timer and the heartbeats
+ * running, and advance the commit index. Runs on the Raft thread.
+ */
 record RaftRolePeriodicTasks(ElectionTimer election, HeartbeatScheduler heartbeats, CommitAdvancer commits) {
 
     static RaftRolePeriodicTasks of(

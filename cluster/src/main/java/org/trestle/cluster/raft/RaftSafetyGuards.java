@@ -15,17 +15,18 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adds the safety checks that Atomix omits before it changes its log or grants a vote. Runs on the Raft thread.
+ * Checks append and vote requests before Atomix handles them, because Atomix omits some safety checks. Runs on the Raft
+ * thread.
  *
- * <p>A leader that has compacted its log sends its first remaining entry with {@code prevLogTerm == 0}. Atomix then
- * discards its own log and continues from that entry, whether or not it has the preceding state. A node whose disk was
- * wiped would thus acknowledge entries that it never had, and could be elected.
+ * <p>For example, a leader that has compacted its log sends its first remaining entry with {@code prevLogTerm == 0}. An
+ * Atomix follower then discards its own log and continues from that entry, even if it lacks the preceding state. A node
+ * whose disk was wiped would thus acknowledge entries that it never had, and could be elected leader.
  */
 final class RaftSafetyGuards {
     private final RaftContext raft;
     /**
-     * The term at the start of this process. No vote is granted in this term or an earlier one, because this node may
-     * already have voted in it before the restart and the record of that vote may be lost.
+     * The Raft term when this process started. This node grants no vote in that term or an earlier one. It may have
+     * voted before the restart, and the record of that vote may have been lost.
      */
     private final long termAtStart;
 
@@ -37,7 +38,10 @@ final class RaftSafetyGuards {
         this.termAtStart = raft.getTerm();
     }
 
-    /** Returns the request to pass to Atomix in place of {@code request}, or null if it must be rejected. */
+    /**
+     * Checks an append request. Returns the request that Atomix should handle, which is {@code request} or a safe
+     * rewrite of it, or null if the request must be rejected.
+     */
     @Nullable
     AppendRequest admit(AppendRequest request) {
         if (request.prevLogTerm() != 0 || request.term() < raft.getTerm()) {
@@ -61,15 +65,18 @@ final class RaftSafetyGuards {
         return snapshotIndex() >= request.prevLogIndex() && raft.getCommitIndex() <= snapshotIndex() ? request : null;
     }
 
-    /** Returns a variant of {@code refused} without entries, which only tells Atomix the term and the leader. */
+    /**
+     * Returns a copy of a rejected append request without its entries. Passing the copy to Atomix updates only the term
+     * and the leader.
+     */
     AppendRequest withoutEntries(AppendRequest refused) {
         return append(refused, refused.prevLogIndex(), 0, List.of(), 0);
     }
 
     /**
-     * Builds the response to an append request that these guards rejected. If this node's log extends beyond the
-     * request's {@code prevLogIndex}, the response makes the leader continue after this node's last entry. Otherwise it
-     * makes the leader send its snapshot.
+     * Builds the response to an append request that this class has rejected. If this node's log extends beyond the
+     * request's {@code prevLogIndex}, the response tells the leader to continue after this node's last entry. Otherwise
+     * it tells the leader to send its snapshot.
      */
     AppendResponse refusal(AppendRequest refused, AppendResponse response) {
         long last = raft.getLogWriter().getLastIndex();

@@ -10,8 +10,8 @@ final class RecentEntries {
     private static final int BYTES = 1 << 20;
 
     /**
-     * The maximum number of cached entries. A limit in bytes is not enough, because a cached keep-alive uses five times
-     * its encoded size.
+     * The maximum number of cached entries. The limit in bytes alone is not enough, because it counts encoded sizes,
+     * and a cached keep-alive entry occupies five times its encoded size on the heap.
      */
     static final int ENTRIES = 1024;
 

@@ -82,7 +82,10 @@ final class SegmentScan {
         return new SegmentScan(file, first, reading, bytes);
     }
 
-    /** Reads in chunks, because the JDK would otherwise cache a file-sized buffer for the lifetime of this thread. */
+    /**
+     * Reads the whole file. It reads in chunks, because the JDK would otherwise cache a file-sized buffer for the
+     * lifetime of this thread.
+     */
     private static byte[] read(Path file) throws IOException {
         byte[] bytes = new byte[Math.toIntExact(Files.size(file))];
         try (InputStream in = Files.newInputStream(file)) {
@@ -155,7 +158,10 @@ final class SegmentScan {
         return following + RECORD_HEADER <= bytes.length && intact(bytes, following, bytes.length) > 0 ? following : -1;
     }
 
-    /** Compares page by page, which the JDK vectorizes. Most of a file usually consists of unwritten zeros. */
+    /**
+     * Returns whether all bytes from {@code from} on are zero. Most of a segment file usually consists of unwritten
+     * zeros, so the bytes are compared page by page, which the JDK vectorizes.
+     */
     private static boolean isZero(byte[] bytes, int from) {
         for (int i = from; i < bytes.length; i += ZEROS.length) {
             int length = Math.min(ZEROS.length, bytes.length - i);

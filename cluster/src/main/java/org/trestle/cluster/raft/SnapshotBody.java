@@ -36,7 +36,7 @@ final class SnapshotBody extends InputStream {
         this.checksum = checksum;
     }
 
-    /** {@code in} must be positioned after the header. */
+    /** Opens the body of a snapshot for reading. {@code in} must be positioned just after the header. */
     static SnapshotBody of(byte[] header, InputStream in) throws IOException {
         ByteBuffer fields = ByteBuffer.wrap(header);
         if (fields.getInt() != MAGIC) {
@@ -60,9 +60,9 @@ final class SnapshotBody extends InputStream {
     }
 
     /**
-     * Streams the image.
+     * Writes the captured state {@code image} to a stream as the body of a snapshot.
      *
-     * @return the header that must precede it
+     * @return the header, with the body's length and checksum, which the caller must store before the body
      */
     static byte[] write(StateMachine.Image image, OutputStream to) throws IOException {
         CheckedOutputStream checked = new CheckedOutputStream(to, new CRC32C());

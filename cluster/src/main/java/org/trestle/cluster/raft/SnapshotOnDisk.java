@@ -30,15 +30,18 @@ import org.trestle.cluster.log.StateMachine;
  */
 final class SnapshotOnDisk extends Snapshot {
     /**
-     * Offsets in Atomix's format of the completion flag, the content length, and the length of the state machine's
-     * part.
+     * The byte offsets of three fields in Atomix's snapshot file: the flag that marks the snapshot as complete, the
+     * length of the content, and the length of the state machine's data.
      */
     private static final int LOCKED_AT = 20;
 
     private static final int CONTENT_AT = SnapshotDescriptor.BYTES;
     private static final int PART_AT = CONTENT_AT + 4;
 
-    /** Received bytes between two flushes, so that the final flush does not block the Raft thread for long. */
+    /**
+     * A snapshot that is being received is flushed to disk after this many bytes, so that the final flush does not
+     * block the Raft thread for long.
+     */
     private static final int FLUSH = 8 << 20;
 
     private final SnapshotFiles files;
@@ -143,8 +146,8 @@ final class SnapshotOnDisk extends Snapshot {
     }
 
     /**
-     * Atomix calls this ten seconds after {@link #persist}, and then immediately deletes the entries that the snapshot
-     * covers.
+     * Marks the snapshot as complete and flushes it to disk. Atomix calls this method ten seconds after
+     * {@link #persist}, and deletes the log entries that the snapshot covers immediately afterwards.
      */
     @Override
     public Snapshot complete() {
@@ -153,8 +156,8 @@ final class SnapshotOnDisk extends Snapshot {
             channel.write(ByteBuffer.wrap(new byte[] {1}), LOCKED_AT);
             channel.force(true);
             channel.close();
-            // Give the file its final name only if no snapshot at this or a later index exists. Otherwise Atomix
-            // deletes this snapshot.
+            // Rename the file to its final name, unless a snapshot at this or a later index already exists. In that
+            // case, Atomix deletes this snapshot.
             if (!files.has(index())) {
                 file = Files.move(file, finalFile, StandardCopyOption.ATOMIC_MOVE);
                 DurableFiles.force(finalFile.resolveSibling(""));

@@ -4,8 +4,9 @@ import java.io.File;
 import java.util.function.BooleanSupplier;
 
 /**
- * Decides whether the closed log segments are worth a snapshot. Atomix alone takes one for every segment, so a steady
- * flow of archived messages would rewrite a large, unchanged state every ten seconds.
+ * Decides whether the closed log segments are large enough to justify a new snapshot. By default, Atomix takes a
+ * snapshot for every closed segment. A steady flow of archived messages would then rewrite a large, unchanged state
+ * every ten seconds.
  */
 final class SnapshotPolicy {
     /** A snapshot is due when the log has reached the size of the previous snapshot divided by this number. */

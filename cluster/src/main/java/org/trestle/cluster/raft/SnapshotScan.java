@@ -14,7 +14,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import org.trestle.cluster.log.LogException;
 
-/** Verifies a snapshot file by streaming Atomix's part and Trestle's checksummed part. */
+/**
+ * Verifies a snapshot file while reading it as a stream. The file consists of Atomix's metadata, followed by the
+ * replicated state with its checksum.
+ */
 final class SnapshotScan {
     private static final int HEADER = 64;
     private static final int LOCKED_AT = 20;
@@ -66,7 +69,7 @@ final class SnapshotScan {
                     file, at.position, "a part of " + length + " bytes where " + (end - at.position) + " are left");
         }
         names(file, at, in);
-        in.skipNBytes(in.readInt()); // Skip the service configuration.
+        in.skipNBytes(in.readInt()); // Skip the configuration of the Atomix service.
         names(file, at, in);
         in.skipNBytes(8 + 8);
         for (int sessions = in.readInt(); sessions > 0; sessions--) {

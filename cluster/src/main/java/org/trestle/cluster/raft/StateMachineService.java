@@ -38,7 +38,7 @@ final class StateMachineService implements PrimitiveService {
 
     @Override
     public void backup(BackupOutput output) {
-        replica.capture(); // Write nothing here; SnapshotOnDisk appends the captured state later.
+        replica.capture(); // Only capture the state here. SnapshotOnDisk appends it to the snapshot file later.
     }
 
     @Override
@@ -51,7 +51,8 @@ final class StateMachineService implements PrimitiveService {
 
             @Override
             public int read(byte[] bytes, int offset, int length) {
-                // The whole length can be read, because SnapshotBody never requests bytes beyond the end of the input.
+                // Read all requested bytes without checking for the end of the input. This is safe because the caller,
+                // SnapshotBody, never requests more bytes than remain.
                 input.read(bytes, offset, length);
                 return length;
             }
@@ -64,7 +65,7 @@ final class StateMachineService implements PrimitiveService {
     }
 
     @Override
-    @SuppressWarnings("rawtypes") // Atomix declares this method with a raw type.
+    @SuppressWarnings("rawtypes") // The raw type cannot be avoided, because Atomix declares this method with it.
     public void register(Session session) {}
 
     @Override

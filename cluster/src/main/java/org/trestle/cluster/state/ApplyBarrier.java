@@ -18,9 +18,11 @@ public interface ApplyBarrier {
 
     /**
      * Completes when this node and every other reachable member have applied the entry at {@code index} and notified
-     * their listeners. The implementation decides how long to wait for an unreachable member: waiting until it is
-     * declared lost guarantees that two nodes never serve one JID, while a shorter wait completes logins sooner. Fails
-     * with {@link org.trestle.cluster.api.ClusterUnavailableException} if this node loses quorum in the meantime.
+     * their listeners. Fails with {@link org.trestle.cluster.api.ClusterUnavailableException} if this node loses quorum
+     * in the meantime.
+     *
+     * <p>The implementation decides how long to wait for an unreachable member. Waiting until the member is declared
+     * lost guarantees that two nodes never serve the same JID. A shorter wait lets logins complete sooner.
      */
     CompletionStage<Void> awaitAppliedEverywhere(long index);
 }

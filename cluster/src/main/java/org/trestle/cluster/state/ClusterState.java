@@ -154,8 +154,9 @@ public final class ClusterState implements StateMachine {
     }
 
     /**
-     * Applies the outcome of a command that declares a node up, lost or removed. If the command ends the node's epoch,
-     * its sessions await resumption on node {@code holder}, or end if {@code holder} is null.
+     * Applies the outcome of a command that declares {@code node} up, lost or removed. If the command ends the node's
+     * epoch, the node's sessions are assigned to {@code holder} and await resumption there. If {@code holder} is null,
+     * the sessions end instead.
      */
     private StateMachineResult node(
             NodeId node, MemberEpochState.Outcome outcome, @Nullable NodeId holder, boolean startsNewEpoch) {
@@ -199,8 +200,9 @@ public final class ClusterState implements StateMachine {
     }
 
     /**
-     * Returns the position from which this node continues to number stored records (bulk data outside the replicated
-     * state) if it leaves its cluster. Returns null if no record has been committed yet. May block.
+     * Returns the starting position of a new record sequence with the ID {@code history}, which this node will use if
+     * it leaves its cluster. Records are bulk data that is stored outside the replicated state. Returns null if no
+     * record has been committed yet. May block.
      */
     public @Nullable StoreRecordSequenceHead forkRecords(long history) throws IOException {
         StoreRecordSequenceHead current;
@@ -241,8 +243,8 @@ public final class ClusterState implements StateMachine {
     }
 
     /**
-     * Returns a change that records the member's memory limit and feature level and deletes the rows of removed
-     * members, or null if nothing would change.
+     * Returns a change that records the member's memory limit and feature level. The change also deletes the rows of
+     * removed members. Returns null if all these rows are already up to date.
      */
     public @Nullable Change memberRowsChange(NodeId member, long bytes) {
         SortedRows rows = tables.table(StateBudget.TABLE);
@@ -316,7 +318,10 @@ public final class ClusterState implements StateMachine {
         appliedIndex = index;
     }
 
-    /** Returns the digest and its log index. Commands continue to be applied while it is computed. */
+    /**
+     * Returns a digest of the replicated state, together with the log index at which it was taken. Commands continue to
+     * be applied while the digest is computed.
+     */
     public StateFingerprint fingerprint() {
         Image image;
         long index;
@@ -350,7 +355,7 @@ public final class ClusterState implements StateMachine {
         return appliedIndex;
     }
 
-    /** Returns a snapshot of all tables at one log index. Thread-safe. */
+    /** Returns an immutable view of all tables at one log index. Thread-safe. */
     public TablesSnapshot tablesImage() {
         synchronized (applying) {
             return new Rows(appliedIndex, tables.tables());

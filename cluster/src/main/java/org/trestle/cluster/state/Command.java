@@ -10,7 +10,10 @@ import org.trestle.cluster.api.NodeId;
 sealed interface Command {
     record Write(Change change) implements Command {}
 
-    /** A write that takes effect only while {@code epoch} of the node lasts. Requires feature level 5. */
+    /**
+     * A table write that takes effect only if {@code node} is still in the given {@code epoch} when the write is
+     * applied. Requires feature level 5.
+     */
     record WriteInEpoch(NodeId node, long epoch, Change change) implements Command {}
 
     /**
@@ -47,8 +50,9 @@ sealed interface Command {
     record Move(NodeId node, long epoch, String account, String resource, String session) implements Command {}
 
     /**
-     * Moves a session only if it is still on node {@code holder} and still has the given {@code waiting} state. Of two
-     * concurrent moves, only one therefore succeeds. Requires feature level 5.
+     * Moves a session to another node, but only if its directory entry still names {@code holder} as its node and still
+     * has the given {@code waiting} flag (awaiting resumption). If two moves race, only one of them succeeds. Requires
+     * feature level 5.
      */
     record MoveFrom(Move move, NodeId holder, boolean waiting) implements Command {}
 
@@ -62,9 +66,9 @@ sealed interface Command {
     record NodeUp(MemberRecord member) implements Command {}
 
     /**
-     * Starts a new epoch like {@link NodeUp}, for a process that was fenced but still has its sessions in memory. The
-     * sessions then await resumption on the node itself. If the node was declared lost in the meantime, they await it
-     * on the standby instead. Requires feature level 5.
+     * Starts a new epoch of a node, like {@link NodeUp}, after the node was fenced but its process kept running. The
+     * node still has its sessions in memory, so they await resumption there. If the node was declared lost in the
+     * meantime, they await resumption on its standby instead. Requires feature level 5.
      */
     record NodeRecovered(MemberRecord member) implements Command {}
 

@@ -15,7 +15,10 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.StoreRecordSequenceHead;
 import org.trestle.cluster.state.StateEncoding.MalformedException;
 
-/** Encodes a command as version, kind and fields. */
+/**
+ * Encodes and decodes the commands of the replicated log. An encoded command consists of a format version, the
+ * command's kind, and its fields.
+ */
 final class CommandCodec {
     static final int VERSION = 1;
 
@@ -38,7 +41,9 @@ final class CommandCodec {
 
     private CommandCodec() {}
 
-    /** Throws {@link IllegalArgumentException} when the command breaks one of the {@link StateLimits}. */
+    /**
+     * Encodes a command. Throws {@link IllegalArgumentException} if the command exceeds one of the {@link StateLimits}.
+     */
     static byte[] encode(Command command) {
         ByteArrayOutputStream bytes = new ByteArrayOutputStream(128);
         try {
@@ -128,7 +133,8 @@ final class CommandCodec {
             if (op.expected() < Change.ANY) {
                 throw new IllegalArgumentException("the expected row version is invalid: " + op.expected());
             }
-            // Stored as version + 1, so that ANY becomes 0 and needs no sign.
+            // Encode the expected row version plus one, so that Change.ANY (-1) becomes 0 and the number is never
+            // negative.
             StateEncoding.number(out, op.expected() + 1);
             out.writeBoolean(op.delete());
             if (!op.delete()) {

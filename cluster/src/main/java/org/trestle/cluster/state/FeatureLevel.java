@@ -22,7 +22,7 @@ final class FeatureLevel {
      */
     static final int STANDBY = 2;
 
-    /** The level of this release. */
+    /** The feature level that this release supports. */
     static final int CURRENT = Cluster.RESOURCE_LIMITS;
 
     private static final int FIRST = 1;
@@ -52,13 +52,16 @@ final class FeatureLevel {
                 .orElse(FIRST);
     }
 
-    /** Remembers the lowest level until the members or the rows change, because routing asks for it often. Thread-safe. */
+    /**
+     * Caches the lowest feature level among the members, because stanza routing asks for it often. It is recomputed
+     * when the member list or the table of levels changes. Thread-safe.
+     */
     static final class LowestCache {
         private record Entry(List<MemberRecord> members, SortedRows rows, int level) {}
 
         private volatile @Nullable Entry last;
 
-        @SuppressWarnings("ReferenceEquality") // Identity suffices, because both arguments are immutable.
+        @SuppressWarnings("ReferenceEquality") // Comparing references suffices, because both arguments are immutable.
         int get(List<MemberRecord> members, SortedRows rows) {
             Entry entry = last;
             if (entry == null || entry.members() != members || entry.rows() != rows) {

@@ -5,10 +5,13 @@ import java.util.function.Supplier;
 import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.log.ReplicatedLog;
 
-/** Submits the commands that change a node's state, on behalf of membership management and failure detection. */
+/**
+ * Submits the commands that declare a node up, lost or removed. Membership management and failure detection use this
+ * class.
+ */
 public final class MemberCommandSubmitter {
 
-    /** The outcome of a node command. */
+    /** The outcome of a command that declares a node up, lost or removed. */
     public enum Verdict {
         DONE,
         /** The command had no effect, because the epoch has already ended or the node was already removed. */
@@ -22,7 +25,7 @@ public final class MemberCommandSubmitter {
     }
 
     /**
-     * The result of a node command.
+     * The result of a command that declares a node up, lost or removed.
      *
      * @param index the log index of the entry, which is the node's new epoch after a successful {@link #up}
      */

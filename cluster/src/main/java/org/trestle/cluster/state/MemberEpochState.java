@@ -41,9 +41,9 @@ final class MemberEpochState implements NodeEpochs {
      * The effect of a log entry that declares a node up, lost or removed. Listeners are notified of it after all views
      * have been updated.
      *
-     * @param ends whether the entry ends the node's epoch, and with it the node's bindings
-     * @param begins the task that records the node's next epoch; it runs after the bindings of the ended epoch have
-     *     been removed, so that stanzas for an old session are never sent to the new epoch
+     * @param ends whether the entry ends the node's epoch, and with it the node's entries in the session directory
+     * @param begins a task that records the node's next epoch. It runs after the old epoch's sessions have been removed
+     *     from the directory, so that stanzas for those sessions are never sent to the new epoch
      */
     record Outcome(StateMachineResult reply, boolean ends, Runnable begins, Runnable notification) {
         Outcome(StateMachineResult reply, boolean ends, Runnable notification) {
@@ -155,7 +155,8 @@ final class MemberEpochState implements NodeEpochs {
         if (old != null && old.member == null) {
             return Outcome.none(Status.NOTHING, index, "");
         }
-        // Record the removal even of an unknown node, because its "up" entry may still be in flight.
+        // Record the removal even if the node is unknown. A command that declares it up may still be in flight, and
+        // must then be rejected.
         records.put(node, new NodeRecord(node, old == null ? 0 : old.epoch, index, null));
         refresh();
         return new Outcome(
@@ -165,8 +166,8 @@ final class MemberEpochState implements NodeEpochs {
     }
 
     /**
-     * Replaces the content and adds the nodes whose epochs ended to {@code lost}. The returned task notifies listeners
-     * of the differences.
+     * Replaces all node records with {@code content}. Each node whose epoch thereby ends is added to {@code lost}. The
+     * returned task notifies listeners of the differences.
      */
     Runnable replace(List<NodeRecord> content, Set<NodeId> lost) {
         List<NodeRecord> before = content();

@@ -23,8 +23,8 @@ final class RecordSequencer {
     private volatile boolean supported;
 
     /**
-     * Whether the {@link StoreRecordSequenceHead} row is being rewritten because records were applied, as opposed to being replaced
-     * by a snapshot or an import. Used only on the apply thread.
+     * True while this class updates the {@link StoreRecordSequenceHead} row for newly applied records. Any other change
+     * of that row comes from a snapshot or an import. Used only on the apply thread.
      */
     private boolean advancing;
 

@@ -64,7 +64,10 @@ final class ReplicatedTableState {
         return apply(index, List.of(change).iterator(), onApplied);
     }
 
-    /** Atomically applies unconditional changes that have no row in common. */
+    /**
+     * Applies several changes as one atomic update. The changes must be unconditional, and no two of them may write the
+     * same row.
+     */
     StateMachineResult apply(long index, Iterator<Change> changes) {
         return apply(index, changes, () -> {});
     }

@@ -13,7 +13,10 @@ import org.trestle.cluster.api.Directory.Cause;
 import org.trestle.cluster.api.Directory.Listener;
 import org.trestle.cluster.api.NodeId;
 
-/** Reports the differences between two versions of the session directory as if they had been applied entry by entry. */
+/**
+ * Compares two versions of the session directory and reports the differences to listeners, using the same events as for
+ * individually applied log entries.
+ */
 record SessionDirectoryDiff(
         SessionDirectoryState.Content before, SessionDirectoryState.Content after, Set<NodeId> lost) {
 

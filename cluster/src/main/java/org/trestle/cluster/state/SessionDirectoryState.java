@@ -208,10 +208,11 @@ final class SessionDirectoryState {
     }
 
     /**
-     * Removes a node's sessions and component connections from the directory when its epoch ends. If it has a standby,
-     * its connected sessions move there and await resumption. Sessions that were already awaiting resumption on the
-     * node cannot move, because no other node has their replicas; they end unless {@code keepWaiting} is set. The
-     * returned task notifies listeners.
+     * Updates the directory when a node's epoch ends. The returned task notifies listeners.
+     *
+     * <p>The node's component connections are removed. Its connected sessions move to {@code standby} and await
+     * resumption there, or are removed if there is no standby. Sessions that were already awaiting resumption on the
+     * node cannot move, because no other node has their replicas. They are removed unless {@code keepWaiting} is set.
      */
     Runnable end(NodeId node, @Nullable NodeId standby, boolean keepWaiting) {
         List<Binding> movedBindings =
@@ -246,8 +247,8 @@ final class SessionDirectoryState {
     }
 
     /**
-     * Replaces the content. {@code lost} contains the nodes whose epochs have ended in the meantime. The returned task
-     * notifies listeners of the differences.
+     * Replaces the whole session directory with {@code content}. {@code lost} contains the nodes whose epochs ended
+     * between the old and the new version. The returned task notifies listeners of the differences.
      */
     Runnable replace(Content content, Set<NodeId> lost) {
         Content old = content();

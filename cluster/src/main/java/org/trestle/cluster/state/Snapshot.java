@@ -25,7 +25,7 @@ record Snapshot(
 
     /**
      * In a snapshot, this prefix on a session ID marks a session that awaits resumption. No real session ID starts with
-     * it. An older release takes the prefix for part of the ID, which is harmless because that ID matches no real
+     * it. An older release reads the prefix as part of the ID, which is harmless because the resulting ID matches no
      * session.
      */
     private static final String WAITING = "~";

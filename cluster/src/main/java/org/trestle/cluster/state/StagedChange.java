@@ -19,17 +19,23 @@ import org.trestle.cluster.api.Row;
  */
 final class StagedChange {
     /**
-     * The name of the staging table. Like all names that begin with a dot, it marks generated data that a joining node
-     * may discard.
+     * The name of the table that holds the uploaded pieces of large changes. The leading dot marks a table of generated
+     * data, which a node may discard when it joins a cluster.
      */
     static final String TABLE = ".staged";
 
-    /** Size of one staging row. A piece is split, because the encoding of one large row exceeds the row limit. */
+    /**
+     * The maximum size of one row in the staging table. Each piece of a change is split across rows of this size,
+     * because an encoded piece can exceed the size limit of a row.
+     */
     private static final int PART_BYTES = StateLimits.VALUE_BYTES / 2;
 
     private StagedChange() {}
 
-    /** Returns the changes that stage a piece. They must be committed in order. */
+    /**
+     * Returns the changes that write one piece of a large change into the staging table. They must be committed in
+     * order.
+     */
     static List<Change> put(String name, int number, Change piece) {
         ReplicatedTableState.checkDistinct(piece);
         byte[] encoded = CommandCodec.encode(new Command.Write(piece));
@@ -42,7 +48,10 @@ final class StagedChange {
         return parts;
     }
 
-    /** Returns the parts of each piece of a change, in order. */
+    /**
+     * Reads the staged change {@code name} from the staging table. For each of its pieces in order, the result lists
+     * the row values into which the piece was split.
+     */
     private static List<List<byte[]>> pieces(String name, SortedRows rows) {
         List<List<byte[]>> pieces = new ArrayList<>();
         for (Row row : rows.list(name + "/")) {
@@ -55,8 +64,8 @@ final class StagedChange {
     }
 
     /**
-     * Applies the staged change and clears the whole staging table, including pieces left by a node that stopped
-     * midway.
+     * Applies the staged change and clears the whole staging table. This also deletes the pieces of any other change,
+     * such as one that a node was still uploading when it stopped.
      */
     static StateMachineResult apply(long index, Command.WriteStaged staged, ReplicatedTableState tables) {
         SortedRows rows = tables.table(TABLE);

@@ -17,9 +17,10 @@ import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.api.Tables;
 
 /**
- * Chooses a node's standby: the next member in ID order that is up and accepts replicas. The choice is kept as long as
- * that member qualifies. The state machine reads the rows written here when a node's epoch ends, so all nodes decide
- * alike. No standby is chosen while any member is below {@link FeatureLevel#STANDBY}.
+ * Chooses a node's standby, which takes over the node's sessions if it is lost. The standby is the next member in ID
+ * order that is up and accepts session replicas, and is kept as long as it qualifies. The choice is stored in a
+ * replicated table, so all nodes use the same standby when the node's epoch ends. No standby is chosen while any member
+ * is below {@link FeatureLevel#STANDBY}.
  */
 public final class StandbySelector implements StandbyAssignment {
     /** The key prefix of standby records. It is part of the released storage format and must not change. */

@@ -24,7 +24,10 @@ import org.trestle.cluster.budget.Resource;
  * the state is always admitted. One thread writes; any thread may read.
  */
 final class StateBudget {
-    /** The table of member rows. Each member records its state limit there, in bytes, as text. */
+    /**
+     * The table in which each member records how many bytes of replicated state it can hold. The number is stored as
+     * text.
+     */
     static final String TABLE = "cluster";
 
     static final String PREFIX = "memory/";
@@ -41,8 +44,9 @@ final class StateBudget {
 
     private static final StateQuotaCategory[] SHARES = StateQuotaCategory.values();
 
-    // The bytes used by each kind of content, with tables classified as from feature level 5 on. The totals for the
-    // older classification are maintained as well, because any log entry can change the feature level.
+    // The bytes used by each kind of content. Tables are assigned to kinds differently from feature level 5 on, so
+    // there is one set of totals for each assignment. Both are kept current, because any log entry can change the
+    // feature level.
     private final Map<StateQuotaCategory, AtomicLong> heldFromLevel5 = counters();
     private final Map<StateQuotaCategory, AtomicLong> heldBelowLevel5 = counters();
 
@@ -127,8 +131,9 @@ final class StateBudget {
     }
 
     /**
-     * Returns the maximum bytes for a kind of content. Rooms get an extra allowance if the state limit is large,
-     * because that limit is capped at 1 GiB and so the rooms' percentage stops growing with the heap.
+     * Returns the maximum bytes for a kind of content, which is normally a percentage of the state's memory limit.
+     * Rooms get an extra allowance when that limit is large. The limit is capped at 1 GiB, so a percentage alone would
+     * give rooms no more memory on a larger heap.
      */
     private long maxOf(StateQuotaCategory share) {
         long extra = share == StateQuotaCategory.ROOMS ? Math.max(0, limit - LARGE_STATE_BYTES) / 4 : 0;

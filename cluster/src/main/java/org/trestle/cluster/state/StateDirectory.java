@@ -30,7 +30,10 @@ public final class StateDirectory implements Directory {
     private final ApplyBarrier others;
     private final UncertainBindTracker abandoned = new UncertainBindTracker();
 
-    /** {@code log} and {@code self} are queried for each write, because both change when the node joins or leaves. */
+    /**
+     * Creates the directory. {@code log} and {@code self} are queried for each write, because both change when the node
+     * joins or leaves a cluster.
+     */
     public StateDirectory(ClusterState state, Supplier<ReplicatedLog> log, Supplier<NodeId> self, ApplyBarrier others) {
         this.state = state;
         this.submission = new CommandSubmitter(log, state.commitLatency()::record);
@@ -118,9 +121,11 @@ public final class StateDirectory implements Directory {
     }
 
     /**
-     * Waits until all nodes have applied a bind or attach and the previous {@code owner} no longer serves the JID. If
-     * the outcome is unknown, the returned stage fails and {@code abandon} runs. That task removes the directory entry
-     * in case it is committed after all, so that no entry remains without a stream.
+     * Waits until all nodes have applied a session bind or component attach, and the previous {@code owner} no longer
+     * serves the JID.
+     *
+     * <p>If the outcome is unknown, the returned stage fails and {@code abandon} runs. The command may still be
+     * committed later, so {@code abandon} must remove its directory entry, which would otherwise have no stream.
      */
     private CompletionStage<Long> awaitClaim(
             CompletionStage<StateMachineResult> answer, @Nullable NodeId owner, Runnable abandon) {

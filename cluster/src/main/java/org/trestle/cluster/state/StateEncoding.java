@@ -12,7 +12,7 @@ import org.trestle.cluster.api.NodeId;
 final class StateEncoding {
     private static final char REPLACEMENT = '\uFFFD';
 
-    /** Signals input that this class cannot have written. */
+    /** Signals that the input is not a valid encoding. */
     static final class MalformedException extends IOException {
         private static final long serialVersionUID = 1L;
 

@@ -22,7 +22,10 @@ public final class StateHeapEstimator {
 
     private StateHeapEstimator() {}
 
-    /** Returns the state limit for a maximum heap of {@code heap} bytes. The garbage collector needs the remainder. */
+    /**
+     * Returns how much memory the replicated state may use in a JVM with a maximum heap of {@code heap} bytes. The rest
+     * of the heap is left for the node's base usage and as headroom for the garbage collector.
+     */
     public static long stateLimit(long heap) {
         return Math.min(StateLimits.ROWS_BYTES, Math.max(MIN_STATE_BYTES, (heap - BASE_HEAP_BYTES) / 10 * 6));
     }

@@ -32,7 +32,10 @@ public final class StateMachineTables implements Tables {
     private final CommandSubmitter submission;
     private final boolean declaredOnly;
 
-    /** {@code log} is queried for each write, because the log changes when the node joins or leaves. */
+    /**
+     * Creates the tables. {@code log} is queried for each write, because the log changes when the node joins or leaves
+     * a cluster.
+     */
     public StateMachineTables(ClusterState state, Supplier<ReplicatedLog> log, ApplyBarrier others) {
         this(state, log, others, false);
     }

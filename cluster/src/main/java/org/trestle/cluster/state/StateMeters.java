@@ -15,7 +15,12 @@ import org.trestle.cluster.budget.Resource;
 public final class StateMeters {
     private StateMeters() {}
 
-    /** @param serving false while the node replays its log; refusals from the past must not raise an alarm */
+    /**
+     * Registers the metrics of the replicated state.
+     *
+     * @param serving returns false while the node replays its log. Rejected writes are not counted during that time, so
+     *     that past rejections raise no alarm
+     */
     public static void register(ClusterState state, MeterRegistry registry, BooleanSupplier serving) {
         state.commitLatency().publish(registry);
         StateBudget budget = state.budget();

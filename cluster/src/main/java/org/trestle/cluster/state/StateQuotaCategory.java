@@ -4,9 +4,9 @@ import org.trestle.cluster.api.StoreRecordSequenceHead;
 import org.trestle.cluster.budget.Resource;
 
 /**
- * A kind of content in the replicated state, and its quota (share) of the state's memory limit. The kinds that clients
- * can fill stop growing first, so that space remains for operators. These numbers decide what the state machine
- * accepts, so changing them requires a new feature level.
+ * A kind of content in the replicated state, with its quota (share) of the state's memory limit. As the state fills up,
+ * the kinds that clients write are refused first, so that room remains for operators' changes. The quotas determine
+ * which commands the state machine accepts, so changing them requires a new feature level.
  */
 enum StateQuotaCategory {
     MESSAGES(Resource.STATE_MESSAGES, "offline messages", 50, 75, 0, "they are deleted when their recipients log in"),
@@ -21,7 +21,9 @@ enum StateQuotaCategory {
             Resource.STATE_SESSIONS, "sessions of users and components", 50, 90, 0, "space is freed when sessions end"),
     ACCOUNTS(Resource.STATE_ACCOUNTS, "accounts", 90, 90, 0, "\"xmpp user del\" removes one"),
     SETTINGS(Resource.STATE_SETTINGS, "settings, secrets and members", 10, 0, 10, "remove what is not needed"),
-    /** Exists from feature level 5. At lower levels rooms are charged to {@link #SETTINGS}. */
+    /**
+     * The quota for rooms. It exists from feature level 5 on; at lower levels, rooms are charged to {@link #SETTINGS}.
+     */
     ROOMS(Resource.STATE_ROOMS, "rooms", 20, 85, 5, "\"xmpp room list\" shows the largest");
 
     private static final String OF_ACCOUNT = "of-account.";
@@ -74,7 +76,7 @@ enum StateQuotaCategory {
         };
     }
 
-    /** Returns the kind of content in a table as members with a feature level below 5 compute it. */
+    /** Returns the kind of content to which a table is charged while the cluster's feature level is below 5. */
     static StateQuotaCategory belowLevel5(String table) {
         return switch (table) {
             case OFFLINE -> MESSAGES;
@@ -112,9 +114,9 @@ enum StateQuotaCategory {
     }
 
     /**
-     * Returns whether memory used by rooms counts when deciding if the state is too full ({@link #totalPercent}) for
-     * this kind of content to grow. It does not count for the kinds that logins and operators' commands write, so that
-     * full rooms cannot make those operations fail.
+     * Returns whether the memory of rooms is included when the total size of the state is checked against this
+     * category's {@link #totalPercent}. It is excluded for the categories that logins and operators' commands write, so
+     * that full rooms cannot make those operations fail.
      */
     boolean yieldsToRooms() {
         return this == MESSAGES || this == ROOMS;

@@ -26,7 +26,7 @@ final class UncertainBindTracker {
         }
     }
 
-    /** Removes the session and returns whether it was present. */
+    /** Stops tracking the session, and returns whether it was tracked. */
     boolean remove(String session) {
         synchronized (guard) {
             return sessions.remove(session);

@@ -22,8 +22,8 @@ public interface Timers {
     Timer after(Duration delay, Runnable task);
 
     /**
-     * Returns the same clock with timers that run on {@code loop} if possible. A timer on another loop would wake both
-     * threads.
+     * Returns a view of this clock whose timers run on {@code loop}, if possible. Running a timer on the loop that
+     * needs it avoids waking a second thread.
      */
     default Timers on(ScheduledExecutorService loop) {
         return this;

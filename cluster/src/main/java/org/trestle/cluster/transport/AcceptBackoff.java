@@ -28,7 +28,7 @@ final class AcceptBackoff extends ChannelInboundHandlerAdapter {
     }
 
     @Override
-    @SuppressWarnings("deprecation") // netty delivers inbound errors to this method
+    @SuppressWarnings("deprecation") // netty delivers errors from accepting a connection to this method.
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
         if (!(cause instanceof IOException)) {
             context.fireExceptionCaught(cause);

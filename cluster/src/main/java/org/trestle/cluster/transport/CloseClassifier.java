@@ -16,8 +16,8 @@ final class CloseClassifier {
     private boolean over;
 
     /**
-     * Enables half-closure, without which end of stream and failure are indistinguishable. The caller must then pass
-     * pipeline events to {@link #event} and close the channel when that returns true.
+     * Enables half-closure on the channel, so that a normal end of stream can be told apart from a connection failure.
+     * The caller must then pass pipeline events to {@link #event}, and close the channel when that method returns true.
      */
     static void watch(Channel channel) {
         channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, true);

@@ -9,7 +9,7 @@ final class EventLoopHandOff {
 
     /** Runs {@code arrived} on {@code target} once the channel is registered there, or has failed to register. */
     static void move(Channel channel, EventLoop target, Runnable arrived) {
-        // The current read must finish before the channel leaves its loop.
+        // Deregister the channel in a separate task, so that the read in progress finishes on the old event loop first.
         channel.eventLoop()
                 .execute(() -> channel.deregister()
                         .addListener(

@@ -10,7 +10,7 @@ enum FrameKind {
     RESPONSE(3),
     /** Sent instead of a response if the request failed. The body is the error message in UTF-8. */
     FAILURE(4),
-    /** A one-way message. */
+    /** A one-way message, which gets no response. */
     TELL(5);
 
     private static final FrameKind[] KINDS = values();

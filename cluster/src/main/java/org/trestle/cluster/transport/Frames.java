@@ -30,10 +30,10 @@ final class Frames {
     static final int CONTROL_LINK = 1;
 
     /**
-     * A value of the optional fourth byte of a link's greeting. It is followed by the number of the sender's event loop
-     * in two bytes, and asks the receiver to read the link on its own event loop with the same number. The receiver's
-     * acknowledgements then arrive directly on the sender's loop that waits for them, so no second thread has to be
-     * woken. Earlier releases ignore this value.
+     * A value for the optional fourth byte of a link's greeting (its first frame). The next two bytes hold the number
+     * of the sender's event loop, and the receiver is asked to read the link on its own event loop with the same
+     * number. With the loops paired in this way, acknowledgements arrive directly on the loop that waits for them, and
+     * no second thread has to be woken. Earlier releases ignore this value.
      */
     static final int PAIRED_LINK = 2;
 
@@ -51,7 +51,7 @@ final class Frames {
                 + ": these two releases form no cluster; stop all nodes, then start them all with one release";
     }
 
-    /** Returns the header size of a frame with this {@code subject}. */
+    /** Returns the size in bytes of the header of a frame with this {@code subject}. */
     static int overhead(String subject) {
         return LENGTH + FIXED + subject.length();
     }

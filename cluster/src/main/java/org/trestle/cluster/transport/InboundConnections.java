@@ -48,7 +48,7 @@ final class InboundConnections {
         }
     }
 
-    /** Unregisters a connection that has closed or is tracked elsewhere from now on. */
+    /** Stops tracking a connection, either because it has closed or because another component tracks it from now on. */
     void unregister(@Nullable NodeId node, Channel channel) {
         synchronized (lock) {
             unknown.remove(channel);

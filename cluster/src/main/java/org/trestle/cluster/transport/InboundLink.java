@@ -126,7 +126,7 @@ final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSin
         outbox = new FrameWriter(ctx.channel(), context.limits.queueBytes(), context.meters);
         accepted.authenticated(node, ctx.channel());
         if (context.peer(node) == null) {
-            ctx.close(); // the peer was removed concurrently
+            ctx.close(); // The peer was removed from the address book in the meantime.
         }
     }
 
@@ -159,8 +159,9 @@ final class InboundLink extends ChannelInboundHandlerAdapter implements FrameSin
     }
 
     /**
-     * Moves the connection to an event loop for control traffic (Raft and failure detection) or for client traffic, and
-     * answers the peer's greeting from that loop. The peer sends nothing until it has that answer.
+     * Moves the connection to the event loop that will read it, and then answers the peer's greeting from there. That
+     * loop handles either control traffic (Raft and failure detection) or client traffic. The peer sends nothing until
+     * it has the answer.
      *
      * @param placement the optional trailing bytes of the greeting, which select the loop
      */

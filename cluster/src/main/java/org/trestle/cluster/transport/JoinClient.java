@@ -29,7 +29,7 @@ public final class JoinClient implements AutoCloseable {
     private final TransportLimits limits;
     private final AddressLookup lookup = new AddressLookup();
 
-    /** The caller keeps ownership of {@code group}. */
+    /** Creates a client that connects on {@code group}. The caller keeps ownership of the group. */
     public JoinClient(EventLoopGroup group, Timers timers, TransportLimits limits) {
         this.group = group;
         this.timers = timers;

@@ -31,7 +31,8 @@ public interface JoinPolicy {
     boolean open();
 
     /**
-     * Returns the credential from the trust bundle that this node presents to joining nodes, or null if there is none.
+     * Returns the certificate and key that this node presents to nodes that join by trust bundle, or null if the bundle
+     * contains none of this node's certificates.
      */
     @Nullable
     TlsCredential credential();

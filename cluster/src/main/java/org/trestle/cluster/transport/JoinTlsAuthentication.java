@@ -45,7 +45,10 @@ public sealed interface JoinTlsAuthentication {
         return kind().serverName();
     }
 
-    /** Creates a TLS context that applies this trust. */
+    /**
+     * Creates the TLS context with which the joining node verifies the server and, if it has a certificate from the
+     * trust bundle, presents that certificate.
+     */
     default SSLContext context(Supplier<Instant> now) {
         if (this instanceof Trusted bundle) {
             return PeerTls.context(bundle.own, PinnedTrustManager.of(bundle.trusted));

@@ -4,9 +4,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The purpose of a link, with its code on the wire. The connecting node states it in its greeting. */
 enum LinkRole {
-    /** The connecting node's requests and their responses. */
+    /** The link carries the connecting node's requests and their responses. */
     REQUESTS(1),
-    /** One-way messages from one event loop of the connecting node. */
+    /** The link carries one-way messages from one event loop of the connecting node. */
     TELLS(2);
 
     private final int code;

@@ -21,9 +21,9 @@ import org.trestle.cluster.api.Subscription;
 import org.trestle.cluster.time.Timers;
 
 /**
- * The transport over TCP with mutual TLS 1.3. It communicates only with nodes that have a certificate from the
- * cluster's CA and are in the address book. Threads that are not event loops of the group use the links of its first
- * loop.
+ * Implements {@link PeerTransport} over TCP with mutual TLS 1.3. It communicates only with nodes that have a
+ * certificate from the cluster's CA and are in the address book. Each event loop has its own links to the peers; any
+ * other thread uses the links of the first event loop.
  */
 public final class NettyTransport implements PeerTransport {
     private final LinkContext context;
@@ -57,7 +57,7 @@ public final class NettyTransport implements PeerTransport {
         this(identity, group, null, timers, limits, meters);
     }
 
-    /** {@code group} and {@code threads} belong to the caller and must outlive the transport. */
+    /** Creates a transport. {@code group} and {@code threads} belong to the caller and must outlive the transport. */
     public NettyTransport(
             TransportIdentity identity,
             EventLoopGroup group,
@@ -238,8 +238,8 @@ public final class NettyTransport implements PeerTransport {
     }
 
     /**
-     * Reconnects the one-way links to {@code node} after that node has stopped answering requests. Normally only the
-     * links of {@code plane}, on which the silence was detected, are reconnected. If {@code plane} is the control plane
+     * Reconnects the one-way links to {@code node} after it has stopped answering requests. {@code plane} is the group
+     * of links on which the silence was detected, and its links are always reconnected. If it is the control group
      * (Raft and failure detection), the whole network path is probably dead, so the links for client traffic are
      * reconnected too.
      */

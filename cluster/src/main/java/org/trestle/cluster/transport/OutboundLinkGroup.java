@@ -20,9 +20,11 @@ import org.trestle.cluster.api.NodeId;
 import org.trestle.cluster.api.Subscription;
 
 /**
- * The outgoing links of one set of event loops: for each peer one request link, and one one-way link per loop. A
- * transport has a data plane for client traffic and a control plane for Raft and failure detection; they share the
- * address book and the handlers. Calls from other threads use the first loop.
+ * The outgoing links of one group of event loops. For each peer, the group has one link for requests, and each event
+ * loop has one link for one-way messages. Threads outside the group use the links of the first loop.
+ *
+ * <p>A transport has one group for client traffic (the data plane) and one for Raft and failure detection (the control
+ * plane). The groups share the address book and the message handlers.
  */
 final class OutboundLinkGroup implements PeerTransport {
     private final NettyTransport owner;
@@ -176,7 +178,7 @@ final class OutboundLinkGroup implements PeerTransport {
         return loops.get(0);
     }
 
-    // The remaining methods delegate to the transport, because both planes share their state.
+    // The methods below delegate to the owning transport, because they use state that all of its link groups share.
 
     @Override
     public PeerTransport control() {

@@ -128,7 +128,10 @@ final class PeerTls {
         return context(credential, PinnedTrustManager.of(nobody -> false));
     }
 
-    /** Returns the channel binding that ties a proof to the server that presented {@code certificate}. */
+    /**
+     * Returns the channel binding for a server certificate, which is its SHA-256 hash. A joining node includes it in
+     * the proof of its invitation, so the proof is valid only for that server.
+     */
     static byte[] binding(X509Certificate certificate) {
         try {
             return MessageDigest.getInstance("SHA-256").digest(certificate.getEncoded());

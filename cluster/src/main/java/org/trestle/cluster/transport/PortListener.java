@@ -28,7 +28,7 @@ final class PortListener {
         this.joinAdmission = joinAdmission;
     }
 
-    /** Fails with an {@link IOException} that names the address and says what to do. */
+    /** Binds the cluster port. Fails with an {@link IOException} that names the address and says what to do. */
     CompletionStage<Void> bind(String host, int port) {
         CompletableFuture<Void> bound = new CompletableFuture<>();
         context.lookup.lookup(host).whenComplete((address, unknown) -> {
@@ -115,7 +115,7 @@ final class PortListener {
         try {
             closing.eventLoop().schedule(() -> closed.complete(null), 1, TimeUnit.MILLISECONDS);
         } catch (RejectedExecutionException ending) {
-            closed.complete(null); // the loop is shutting down, which closes its ports
+            closed.complete(null); // The event loop is shutting down, which closes its ports anyway.
         }
     }
 }

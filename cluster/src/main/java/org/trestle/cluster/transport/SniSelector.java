@@ -44,7 +44,7 @@ final class SniSelector extends AbstractSniHandler<SSLEngine> {
     protected void onLookupComplete(ChannelHandlerContext ctx, @Nullable String name, Future<SSLEngine> found) {
         if (!found.isSuccess()) {
             if (refused) {
-                return; // Already refused; netty repeats the ClientHello while the channel closes.
+                return; // The connection was already refused; netty calls this method again while the channel closes.
             }
             refused = true;
             context.meters.rejected(TransportMeters.Reason.GUESTS_CLOSED);

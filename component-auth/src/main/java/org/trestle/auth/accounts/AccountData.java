@@ -76,8 +76,8 @@ final class AccountData {
     CompletionStage<Integer> sweep() {
         List<Row> orphans = new ArrayList<>();
         if (tables.rows(ReplicatedAccountStore.TABLE).isEmpty()) {
-            // If the table of accounts is empty, the accounts may be stored elsewhere, so no row can be assumed to be
-            // orphaned.
+            // Delete nothing if the accounts table is empty. The accounts may then be stored elsewhere, so a data row
+            // without a matching account is not necessarily orphaned.
             return CompletableFuture.completedFuture(0);
         }
         for (String table : tables.names()) {
@@ -92,8 +92,8 @@ final class AccountData {
         if (orphans.isEmpty()) {
             return CompletableFuture.completedFuture(0);
         }
-        // Use only half of the byte limit, because each deleted row may need a second operation that asserts that its
-        // account still does not exist.
+        // Use only half of the byte limit for deletions. For each deleted row, the change may need a second operation,
+        // which checks that the row's account still does not exist.
         List<Row> rows = orphans.subList(0, fitting(orphans, MAX_ROWS_PER_CHANGE, MAX_CHANGE_BYTES / 2));
         Change.Builder change = Change.of();
         rows.forEach(row -> change.delete(row.table(), row.key(), row.version()));
@@ -109,7 +109,10 @@ final class AccountData {
         return slash < 0 ? row.key() : row.key().substring(0, slash);
     }
 
-    /** Returns how many of the leading rows fit into one change; at least one unless the list is empty. */
+    /**
+     * Returns how many rows from the start of the list can be deleted in one change within the given limits. The result
+     * is at least 1 unless the list is empty.
+     */
     static int fitting(List<Row> rows, int maxRows, int maxBytes) {
         int bytes = 0;
         for (int i = 0; i < rows.size(); i++) {

@@ -41,7 +41,11 @@ final class AccountImport {
     private int updated;
     private int unchanged;
 
-    /** @param passwords whether existing accounts get the passwords from the file */
+    /**
+     * Prepares the import of {@code file}.
+     *
+     * @param passwords whether to replace the passwords of existing accounts with those from the file
+     */
     AccountImport(
             Tables tables,
             DeletedAccountTombstones deletedNames,
@@ -63,7 +67,10 @@ final class AccountImport {
         });
     }
 
-    /** A batch of accounts from the file, with the keys of those that must be written. */
+    /**
+     * A batch of accounts from the file. {@code keys} holds the SCRAM keys, by JID, of the accounts that must be added
+     * or updated.
+     */
     private record Batch(List<ImportFile.Entry> entries, Map<String, ScramKeys> keys) {}
 
     CompletionStage<ImportReport> run() {
@@ -131,8 +138,8 @@ final class AccountImport {
         Change.Builder change = Change.of();
         int fresh = 0;
         int changed = 0;
-        // The number of accounts that are already stored with these keys. That happens if the commit of an earlier
-        // attempt took effect although it was reported as failed.
+        // Counts the accounts that an earlier attempt has already written with the same SCRAM keys. A commit can take
+        // effect even though it was reported as failed.
         int before = 0;
         for (Map.Entry<String, ScramKeys> account : batch.keys().entrySet()) {
             Row row = tables.get(ReplicatedAccountStore.TABLE, account.getKey());

@@ -15,7 +15,7 @@ import org.trestle.cluster.api.VersionedEncoding;
  */
 public record AccountStatus(boolean disabled, @Nullable Instant expiry, boolean suspended) {
 
-    /** Creates a status that is not suspended. */
+    /** Creates the status of an account that no LDAP directory has suspended. */
     public AccountStatus(boolean disabled, @Nullable Instant expiry) {
         this(disabled, expiry, false);
     }
@@ -23,7 +23,7 @@ public record AccountStatus(boolean disabled, @Nullable Instant expiry, boolean 
     /** The default status: enabled and permanent. */
     public static final AccountStatus DEFAULT = new AccountStatus(false, null);
 
-    /** The key is the bare JID. A missing row means {@link #DEFAULT}. */
+    /** The table of account statuses, keyed by bare JID. An account without a row has the status {@link #DEFAULT}. */
     static final String TABLE = Accounts.DATA_TABLE_PREFIX + "standing";
 
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);

@@ -9,13 +9,15 @@ import org.trestle.cluster.api.UnreadableDataException;
 import org.trestle.cluster.api.VersionedEncoding;
 
 /**
- * Stores a second set of SCRAM keys ({@link ScramKeys#alternate}) for the few passwords that clients normalize in two
- * different ways. These keys have their own row, so that nodes of older releases can still read the account's row. If
- * such a node changes the password, the outdated second row remains, but is ignored because its salts no longer match
- * the account's.
+ * Stores a second set of SCRAM keys ({@link ScramKeys#alternate}) for the few passwords that different clients
+ * normalize differently.
+ *
+ * <p>The second set has its own row, so that nodes of older releases can still read the account's main row. An older
+ * node that changes the password leaves the second row behind. That stale row is ignored, because its salts no longer
+ * match those of the main row.
  */
 final class AlternatePasswordKeys {
-    /** Maps a bare JID to the alternate keys. */
+    /** The table that maps a bare JID to the SCRAM keys for the alternate normalization of the account's password. */
     static final String TABLE = Accounts.DATA_TABLE_PREFIX + "other-form";
 
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);

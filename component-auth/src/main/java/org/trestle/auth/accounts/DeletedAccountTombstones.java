@@ -32,9 +32,11 @@ public final class DeletedAccountTombstones {
     public static final String MIGRATIONS = ".migrations";
 
     /**
-     * The key of a marker row in {@link #MIGRATIONS}. If the row exists, every deleted name that still has grants (such
-     * as room affiliations) has a tombstone. Earlier releases wrote no tombstones. While the row is missing, any name
-     * may therefore have leftover grants, and they are removed whenever an account or call bridge is created.
+     * The key of a marker row in {@link #MIGRATIONS}. The marker guarantees that a tombstone exists for every deleted
+     * account or call bridge that still has rights, such as room affiliations.
+     *
+     * <p>Earlier releases wrote no tombstones, so without the marker any name may have leftover rights. The cleanup
+     * then runs for every account or call bridge that is created.
      */
     public static final String TRACKED = "deleted-names";
 
@@ -79,7 +81,10 @@ public final class DeletedAccountTombstones {
         return new Change.Op(TABLE, name, new byte[0], false, Change.ANY);
     }
 
-    /** Commits the deletion of these names together with their tombstones. */
+    /**
+     * Commits {@code deletion}, which deletes accounts or call bridges, and writes a tombstone for each of their
+     * {@code names} in the same change.
+     */
     public static CompletionStage<Tables.Outcome> commitDeletion(
             Tables tables, Change deletion, Collection<String> names) {
         List<Change.Op> ops = new ArrayList<>(deletion.ops());
@@ -89,22 +94,26 @@ public final class DeletedAccountTombstones {
                 return CompletableFuture.failedFuture(failure);
             }
             // The replicated state has no room for the tombstones, but the deletion must still succeed. Commit it
-            // without them and delete the TRACKED marker, which causes all rooms to be searched for rights that deleted
-            // accounts have left behind.
+            // without them, and delete the TRACKED marker to record that tombstones are missing. All rooms will then be
+            // searched for rights that deleted accounts have left behind.
             List<Change.Op> untracked = new ArrayList<>(deletion.ops());
             untracked.add(new Change.Op(MIGRATIONS, TRACKED, new byte[0], true, Change.ANY));
             return tables.commit(new Change(untracked));
         });
     }
 
-    /** Makes a change that creates this name fail if the name has a tombstone. Call {@link #prepare} first. */
+    /**
+     * Adds a condition to {@code creation}, the change that creates an account or call bridge: the change fails if
+     * {@code name} still has a tombstone. Call {@link #prepare} first.
+     */
     public static Change.Builder requireClean(Change.Builder creation, String name) {
         return creation.delete(TABLE, name, Change.ABSENT);
     }
 
     /**
-     * Prepares the creation of accounts or call bridges with these names. Completes when all rights that former holders
-     * of the names left behind, such as room affiliations, have been removed.
+     * Cleans up before accounts or call bridges with these names are created. Deleted accounts or call bridges with the
+     * same names may have left rights behind, such as room affiliations. The stage completes when those rights have
+     * been removed.
      */
     public CompletionStage<Void> prepare(Collection<String> names) {
         boolean tracked = isTracked();
@@ -160,7 +169,7 @@ public final class DeletedAccountTombstones {
         return steps.thenCompose(done -> remove(tombstones));
     }
 
-    /** Removes the tombstones that have not been removed or written again since they were read. */
+    /** Deletes the given tombstones, except those that were changed or deleted since they were read. */
     private CompletionStage<Void> remove(List<Row> tombstones) {
         List<Row> unchanged = tombstones.stream()
                 .filter(row -> {
@@ -196,8 +205,8 @@ public final class DeletedAccountTombstones {
     }
 
     /**
-     * Returns whether a bare JID is in a domain of this server but belongs to no account, call bridge or anonymous
-     * user.
+     * Returns whether a bare JID is in a domain of this server but has no owner: it is not the address of an existing
+     * account, an existing call bridge or an anonymous user.
      */
     public boolean isOrphaned(String jid) {
         int at = jid.indexOf('@');

@@ -118,7 +118,8 @@ public final class ExpiringAccounts implements AutoCloseable {
             return CompletableFuture.completedFuture(before);
         }
         int count = before + accounts.size();
-        // The deletion is conditional on the status that was read, so a guest whose expiry was just extended survives.
+        // Delete each status row only if its version is unchanged. If a guest's expiry was just extended, the change
+        // then fails and the account survives.
         rows.forEach(row -> change.delete(
                 row.table(), row.key(), row.table().equals(AccountStatus.TABLE) ? row.version() : Change.ANY));
         return DeletedAccountTombstones.commitDeletion(tables, change.build(), accounts)

@@ -34,7 +34,7 @@ record ImportFile(AccountColumns columns, List<Entry> entries, List<LineError> i
         }
     }
 
-    /** Throws if the file contains no rows, or if its columns cannot be identified. */
+    /** Parses a CSV file of accounts. Throws if the file contains no rows, or if its columns cannot be identified. */
     static ImportFile read(byte[] file, ServedDomains domains) throws AccountException {
         List<CsvRow> rows = CsvTable.parse(file);
         if (rows.isEmpty()) {
@@ -89,7 +89,11 @@ record ImportFile(AccountColumns columns, List<Entry> entries, List<LineError> i
         return invalidLines.subList(0, Math.min(invalidLines.size(), ImportReport.ERRORS_KEPT));
     }
 
-    /** @param passwords whether existing accounts get the passwords from the file */
+    /**
+     * Returns what an import would do with each row, without changing anything.
+     *
+     * @param passwords whether the import replaces the passwords of existing accounts with those from the file
+     */
     ImportPreview preview(Predicate<String> exists, boolean passwords) {
         List<RowAction> rows = new ArrayList<>();
         for (Entry entry : entries) {

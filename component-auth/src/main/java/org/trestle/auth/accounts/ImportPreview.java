@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record ImportPreview(int headingLine, int addressColumn, int passwordColumn, List<RowAction> rows) {
 
-    /** The effect of a row. */
+    /** What the import would do with one row of the file. */
     public enum Action {
         ADD,
         /**

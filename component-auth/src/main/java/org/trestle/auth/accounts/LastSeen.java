@@ -23,7 +23,7 @@ public record LastSeen(@Nullable Instant login, @Nullable Instant logout) {
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
     private static final long UNKNOWN = Long.MIN_VALUE;
 
-    /** Returns the record of this bare JID. */
+    /** Returns the last login and logout of the account with this bare JID, or {@link #NEVER} if they are unknown. */
     public static LastSeen of(Tables tables, String jid) {
         Row row = tables.get(TABLE, jid);
         if (row == null) {

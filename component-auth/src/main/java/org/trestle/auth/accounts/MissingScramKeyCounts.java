@@ -33,7 +33,10 @@ final class MissingScramKeyCounts {
         return hashes;
     }
 
-    /** Returns the hash functions for which an account has a key. A nonexistent account appears to have all. */
+    /**
+     * Returns the hash functions for which an account has a SCRAM key. For a nonexistent account, returns all hash
+     * functions.
+     */
     Set<ScramHash> of(String jid) {
         Set<ScramHash> hashes = EnumSet.allOf(ScramHash.class);
         hashes.removeAll(missingByAccount.getOrDefault(jid, Set.of()));

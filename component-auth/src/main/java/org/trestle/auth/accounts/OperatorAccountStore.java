@@ -152,7 +152,8 @@ public final class OperatorAccountStore implements Credentials {
     }
 
     /**
-     * Throws {@link IllegalStateException} if the row is corrupt or has a newer version, so that it permits no login.
+     * Decodes an account's row. Throws {@link IllegalStateException} if the row is corrupt or has a newer format
+     * version, so that such a row permits no login.
      */
     private static Value decode(Row row) {
         try {

@@ -64,8 +64,8 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
     }
 
     /**
-     * {@code deletedNames} removes the leftover rights of a deleted account, such as room affiliations, before its name
-     * is used again.
+     * Creates the store. {@code deletedNames} removes the rights that a deleted account has left behind, such as room
+     * affiliations, before its name is used again.
      */
     public ReplicatedAccountStore(
             Tables tables,
@@ -271,8 +271,8 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
     @Override
     public Set<ScramHash> hashes(String domain, @Nullable String jid) {
         if (external.hasSource(domain)) {
-            // An LDAP bind needs the plaintext password, so in a domain with a directory SCRAM is offered only to a
-            // local account.
+            // This domain has an LDAP directory. Offer SCRAM only to an account whose password is stored locally,
+            // because an LDAP bind needs the plaintext password.
             ExternalAccountStore.AccountState state = jid == null ? null : external.read(jid);
             boolean isLocal = state != null && state.isLocal();
             if (!isLocal) {
@@ -312,7 +312,8 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
         }
         AccountRow account = AccountRow.decode(row);
         ScramKeys current = keys(row);
-        // The password is checked again, because it may have been changed since the login read the keys.
+        // Verify the password against the current keys before deriving more keys from it. The account's password may
+        // have been changed since the login.
         derivation
                 .matches(current, password)
                 .thenCompose(matches -> matches
@@ -423,7 +424,7 @@ public final class ReplicatedAccountStore implements Accounts, Credentials {
         return derived(derivation, prepared);
     }
 
-    /** Prepares a password as typed and derives its keys. */
+    /** Normalizes a password and derives its SCRAM keys. The stage fails if the password is invalid. */
     static CompletionStage<ScramKeys> keys(KeyDerivation derivation, String password) {
         try {
             return derived(derivation, CredentialNormalizer.password(password));

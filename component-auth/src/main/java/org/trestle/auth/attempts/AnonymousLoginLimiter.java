@@ -34,7 +34,7 @@ public final class AnonymousLoginLimiter {
                 new Limits(new FailureRate(500, Duration.ofMillis(100)), new FailureRate(5000, Duration.ofMillis(5)));
     }
 
-    /** @param nanoTime a clock like {@link System#nanoTime} */
+    /** Creates a limiter. {@code nanoTime} is a monotonic clock like {@link System#nanoTime}. */
     public AnonymousLoginLimiter(Limits limits, LongSupplier nanoTime) {
         this.limits = limits;
         this.nanoTime = nanoTime;

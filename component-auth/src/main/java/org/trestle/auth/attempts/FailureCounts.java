@@ -86,7 +86,10 @@ final class FailureCounts {
         return evicted.sum();
     }
 
-    /** Returns the current number of failures, rounded up. */
+    /**
+     * Returns how many failures have not expired yet, rounded up. {@code clear} is the time at which the last one
+     * expires.
+     */
     private long failures(long clear, long now) {
         long remainingNanos = clear - now;
         return remainingNanos <= 0 ? 0 : (remainingNanos + recovery - 1) / recovery;

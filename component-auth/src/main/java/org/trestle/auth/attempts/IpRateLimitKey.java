@@ -30,7 +30,10 @@ public final class IpRateLimitKey {
         return edge == null ? key : edge + "/" + key;
     }
 
-    /** Ignores the port. An unresolved address uses its host name as the key. */
+    /**
+     * Returns the rate limit key for the peer's IP address; the port is ignored. If the address is unresolved, its host
+     * name is the key.
+     */
     public static String of(InetSocketAddress peer) {
         InetAddress address = peer.getAddress();
         return address == null ? peer.getHostString() : of(address);

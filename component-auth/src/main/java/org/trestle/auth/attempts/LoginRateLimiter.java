@@ -29,7 +29,7 @@ public final class LoginRateLimiter {
     private final LongAdder refusedAddresses = new LongAdder();
     private final LongAdder refusedAccounts = new LongAdder();
 
-    /** @param nanoTime a clock like {@link System#nanoTime} */
+    /** Creates a limiter. {@code nanoTime} is a monotonic clock like {@link System#nanoTime}. */
     public LoginRateLimiter(AttemptLimits limits, LongSupplier nanoTime) {
         this.limits = limits;
         this.nanoTime = nanoTime;

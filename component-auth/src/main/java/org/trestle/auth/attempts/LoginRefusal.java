@@ -27,7 +27,10 @@ public enum LoginRefusal {
             "too many anonymous logins; try again in a moment",
             "too many recent anonymous logins (trestle.limits.anonymous-logins)"),
 
-    /** The token in the client's URL is invalid. The peer and the operator get the same description of the problem. */
+    /**
+     * The authentication token in the client's connection URL is invalid. The client and the operator are given the
+     * same description of the problem.
+     */
     TOKEN("not-allowed", "", "the token was refused"),
 
     /** The FAST token is unknown, revoked or wrong. The client then logs in with its password (XEP-0484 4.1). */

@@ -7,7 +7,7 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface HandshakeResult {
 
-    /** Returns the name that the peer gave, truncated for logging. */
+    /** Returns the call bridge name that the peer claimed, truncated for logging. */
     String name();
 
     /** Returns the result as a keyword, such as {@code wrong-secret}. */

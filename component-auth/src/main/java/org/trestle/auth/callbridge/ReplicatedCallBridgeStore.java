@@ -50,8 +50,8 @@ public final class ReplicatedCallBridgeStore implements CallBridges {
     }
 
     /**
-     * {@code deletedNames} removes the leftover rights of a deleted call bridge, such as room affiliations, before its
-     * name is used again.
+     * Creates the store. {@code deletedNames} removes the rights that a deleted call bridge has left behind, such as
+     * room affiliations, before its name is used again.
      */
     public ReplicatedCallBridgeStore(Tables tables, SecureRandom random, DeletedAccountTombstones deletedNames) {
         this.deletedNames = deletedNames;

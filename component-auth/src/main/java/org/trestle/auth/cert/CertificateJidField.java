@@ -6,7 +6,7 @@ public enum CertificateJidField {
     XMPP_ADDR,
     /** An email address that is also a bare JID. */
     EMAIL,
-    /** A DNS name: the first label is the local part, what follows is the domain. */
+    /** A DNS name whose first label is the JID's local part and whose remaining labels are the domain. */
     DNS,
     /** The subject's common name, which is a bare JID or only the local part. */
     COMMON_NAME

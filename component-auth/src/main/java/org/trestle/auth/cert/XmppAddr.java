@@ -36,7 +36,8 @@ final class XmppAddr {
             return null;
         }
         ByteBuffer value = content(sequence, VALUE);
-        // Some JDK versions omit the value's tag, and others repeat it.
+        // The value is normally wrapped in one context tag. Some JDK versions omit that tag and others add it twice, so
+        // accept all three forms.
         ByteBuffer inner = value == null ? sequence : value;
         ByteBuffer unwrapped =
                 inner.hasRemaining() && (inner.get(inner.position()) & 0xff) == VALUE ? content(inner, VALUE) : inner;

@@ -5,8 +5,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Parses CSV records and fields (RFC 4180) with any separator. Whitespace around a field is ignored unless it is
- * quoted. A quoted field may span lines, but an invalid line never consumes the following ones.
+ * Parses CSV records and fields (RFC 4180) with any separator. Whitespace around a field is ignored unless it is inside
+ * quotes. A quoted field may span lines. If a record is invalid, for example because of an unclosed quote, parsing
+ * resumes at the next line.
  */
 final class CsvParser {
     /**

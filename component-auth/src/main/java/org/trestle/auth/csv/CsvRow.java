@@ -23,7 +23,7 @@ public record CsvRow(
         return column >= 0 && column < fields.size() ? fields.get(column) : "";
     }
 
-    /** Omits the fields, which may contain passwords. */
+    /** Describes the row without its fields, which may contain passwords. */
     @Override
     public String toString() {
         return "Row[" + line + "]";

@@ -108,8 +108,9 @@ public record CsvTable(List<String> heading, List<CsvRow> rows) {
     }
 
     /**
-     * Returns the separator from Excel's "sep=" line if there is one. Otherwise tries each candidate on the first rows,
-     * and picks the one that splits the most rows into several fields of which one is an address.
+     * Detects the field separator. If the file starts with Excel's "sep=" line, that line names it. Otherwise each
+     * candidate separator is tried on the first rows. The best candidate is the one that yields the most rows with
+     * several fields, one of which is an address.
      */
     private static char separator(String text) {
         int offset = text.startsWith("\"") ? 1 : 0;

@@ -31,7 +31,7 @@ public final class TextDecoder {
         return text.startsWith("\uFEFF") ? text.substring(1) : text;
     }
 
-    /** Returns whether every character was decoded. */
+    /** Returns whether the decoded text is free of U+FFFD, the character that replaces undecodable bytes. */
     public static boolean isFullyDecoded(String text) {
         return text.indexOf(REPLACEMENT) < 0;
     }

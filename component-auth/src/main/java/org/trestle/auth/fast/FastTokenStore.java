@@ -148,10 +148,10 @@ public final class FastTokenStore {
     }
 
     /**
-     * Makes room for the tokens of client {@code except}. Deletes the rows of the account's other clients that have no
-     * valid token, and then further rows as needed to stay within {@link #MAX_CLIENTS_PER_ACCOUNT}. Clients that have
-     * never used a token are deleted first, because some web clients invent a new ID for every page load and would
-     * otherwise displace the user's devices.
+     * Deletes the tokens of other clients of the account to make room for the client {@code except}. Clients without a
+     * valid token are always deleted. Further clients are deleted as needed to stay within
+     * {@link #MAX_CLIENTS_PER_ACCOUNT}, starting with those that have never used their token. Some web clients invent a
+     * new ID for every page load, and would otherwise displace the user's real devices.
      */
     private void evict(Change.Builder change, String jid, String except) {
         List<ClientTokens> others = new ArrayList<>();

@@ -14,7 +14,10 @@ import org.trestle.cluster.api.Tables;
  * compute a fingerprint from a guessed secret nor distinguish a decoy salt from a real one. Thread-safe.
  */
 public final class ClusterKey {
-    /** The table of the key. The leading dot marks a table that a node may discard when it joins a cluster. */
+    /**
+     * The table that stores the cluster key. The leading dot marks a table that a node may discard when it joins a
+     * cluster.
+     */
     private static final String TABLE = ".auth";
 
     private static final String ROW = "key";

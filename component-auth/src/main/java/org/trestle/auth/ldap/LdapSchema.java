@@ -7,7 +7,7 @@ import java.util.HexFormat;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** The attributes with which a kind of directory describes its users. */
+/** The LDAP attributes that each kind of directory server uses to describe its users. */
 enum LdapSchema {
     /** OpenLDAP and other servers that follow RFC 4519 and RFC 4530. */
     OPENLDAP("openldap", "uid", "(objectClass=person)", "entryUUID"),
@@ -36,7 +36,10 @@ enum LdapSchema {
         this.idAttribute = idAttribute;
     }
 
-    /** Returns the attributes that {@link #user} reads, and the login attribute. */
+    /**
+     * Returns the LDAP attributes to request in a user search: the {@code login} attribute and the attributes that
+     * {@link #user} reads.
+     */
     String[] attributes(String login) {
         return this == ACTIVE_DIRECTORY
                 ? new String[] {

@@ -27,7 +27,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.trestle.auth.attempts.LoginRefusal;
 
-/** The searches and the user's bind on one connection. Not thread-safe; all operations block. */
+/** Runs LDAP searches and a user's bind on one connection to the directory. Not thread-safe; all operations block. */
 public final class LdapSession {
     /** The maximum number of entries that one search reads. */
     public static final int MAX_ENTRIES = 100_000;

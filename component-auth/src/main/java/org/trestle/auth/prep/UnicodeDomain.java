@@ -16,8 +16,8 @@ public final class UnicodeDomain {
     private UnicodeDomain() {}
 
     /**
-     * Returns the domain as lower-case Unicode labels. Throws {@link IllegalArgumentException} with an explanation that
-     * starts with "it".
+     * Returns the domain as lower-case Unicode labels. Throws {@link IllegalArgumentException} if the domain is
+     * invalid. The exception's message is a clause such as "it is not ...", for use within a longer message.
      */
     public static String of(String domain) {
         if (domain.chars().anyMatch(letter -> DEVIATIONS.indexOf(letter) >= 0)) {

@@ -46,7 +46,7 @@ public final class AccountMechanisms implements SaslMechanisms {
             KeyDerivation derivation,
             ClusterKey clusterKey,
             @Nullable FastTokenStore tokens) {
-        /** Creates the dependencies without FAST. */
+        /** Creates the dependencies for a server that does not offer FAST tokens (XEP-0484). */
         public Keys(Credentials credentials, KeyDerivation derivation, ClusterKey clusterKey) {
             this(credentials, derivation, clusterKey, null);
         }

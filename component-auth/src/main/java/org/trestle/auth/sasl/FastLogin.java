@@ -61,8 +61,9 @@ public final class FastLogin {
     }
 
     /**
-     * Returns the names of the FAST token mechanisms that a channel supports. Because a token login can be replayed,
-     * they are offered only where PLAIN is allowed: with TLS, or where plaintext is explicitly permitted.
+     * Returns the names of the FAST token mechanisms that a connection supports. A captured token login can be
+     * replayed, so these mechanisms are offered only where PLAIN is allowed: with TLS, or where plaintext is explicitly
+     * permitted.
      */
     static List<String> mechanisms(SaslConnectionProperties channel) {
         return Arrays.stream(HashedTokenMechanism.values())
@@ -108,8 +109,9 @@ public final class FastLogin {
             if (token.mechanism() == mechanism
                     && MessageDigest.isEqual(mechanism.proof(token.secret(), "Initiator", bindings), proof)
                     && store.hasCurrentPassword(jid, token)) {
-                // Cancel the attempt instead of reporting success. Success would reset the count of failed logins,
-                // which must keep limiting password guesses, because a token does not prove knowledge of the password.
+                // Tell the rate limiter that the attempt was cancelled, not that it succeeded. A success would reset
+                // the count of failed logins and allow more password guesses, although a token does not prove knowledge
+                // of the password.
                 attempt.cancelled();
                 if (store.isExpired(token)) {
                     return SaslStep.Failure.of(LoginRefusal.FAST_TOKEN_EXPIRED, jid);
@@ -143,8 +145,8 @@ public final class FastLogin {
         if (issued == null && !firstUse && !invalidate) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
-        // Keep the older token valid until the client has used the newer one, because the client may never receive the
-        // newer one.
+        // Keep the client's previous token valid until the client has used the newly issued one, because the response
+        // with the new token may never reach it.
         FastToken current = invalidate ? null : firstUse ? used : before.current();
         CompletionStage<Boolean> written =
                 store.write(jid, new ClientTokens(before.client(), description(), current, issued, before.version()));

@@ -26,7 +26,7 @@ public record SaslConnectionProperties(
         @Nullable InetAddress peer,
         String token,
         @Nullable String edge) {
-    /** Creates the channel of a peer that connects directly, not through an edge proxy. */
+    /** Creates the properties of a direct connection, which does not pass through an edge proxy. */
     public SaslConnectionProperties(
             boolean secured,
             boolean plainAllowed,
@@ -37,7 +37,7 @@ public record SaslConnectionProperties(
         this(secured, plainAllowed, bindings, certificates, peer, token, null);
     }
 
-    /** Creates a channel without a URL token. */
+    /** Creates the properties of a direct connection whose URL contains no authentication token. */
     public SaslConnectionProperties(
             boolean secured,
             boolean plainAllowed,

@@ -22,22 +22,22 @@ public sealed interface SaslStep {
      */
     record Success(byte[] data, String username, @Nullable Instant until, boolean byToken, String passwordVersion)
             implements SaslStep {
-        /** Creates a success with a credential that does not derive from a password. */
+        /** Creates the result of a successful login whose credential is not derived from a password. */
         public Success(byte[] data, String username, @Nullable Instant until, boolean byToken) {
             this(data, username, until, byToken, "");
         }
 
-        /** Creates a success with a password or a FAST token. */
+        /** Creates the result of a successful login with a password or a FAST token. */
         public static Success byPassword(byte[] data, String username, String passwordVersion) {
             return new Success(data, username, null, false, passwordVersion);
         }
 
-        /** Creates a success for a client that did not authenticate with a token in its URL. */
+        /** Creates the result of a successful login that did not use a token in the connection URL. */
         public Success(byte[] data, String username, @Nullable Instant until) {
             this(data, username, until, false);
         }
 
-        /** Creates a success with a credential that does not expire. */
+        /** Creates the result of a successful login whose credential does not expire. */
         public Success(byte[] data, String username) {
             this(data, username, null);
         }

@@ -12,7 +12,10 @@ public final class DecoyScramKeys {
     private final ClusterKey key;
     private final int iterations;
 
-    /** {@code iterations} should equal the iteration count of new passwords. */
+    /**
+     * Creates the decoy generator. {@code iterations} should equal the PBKDF2 iteration count of new passwords, so that
+     * decoys look like real keys.
+     */
     public DecoyScramKeys(ClusterKey key, int iterations) {
         this.key = key;
         this.iterations = iterations;
