@@ -19,7 +19,8 @@ import org.trestle.node.shell.LocalTerminal;
  */
 public final class BackupMain {
     static {
-        // Set the locale before libraries load, because they use its digits in file names.
+        // Set a neutral locale before any library loads, because libraries format numbers in file names with the
+        // default locale.
         Locale.setDefault(Locale.ROOT);
     }
 

@@ -19,7 +19,8 @@ import org.trestle.node.logs.Logs;
 /** The entry point of {@code trestle bridge --config FILE}, which runs the packaged call bridge until it is stopped. */
 public final class BridgeMain {
     static {
-        // Set the locale before libraries load, because they use its digits in file names.
+        // Set a neutral locale before any library loads, because libraries format numbers in file names with the
+        // default locale.
         Locale.setDefault(Locale.ROOT);
     }
 

@@ -215,8 +215,8 @@ final class Capabilities {
     }
 
     /**
-     * Returns all console commands in a form that provides help texts but cannot be executed, for use without a running
-     * node. Their order must match {@link #of}; {@code CapabilitiesTest} compares the two lists.
+     * Returns all console commands for use without a running node. They provide their help texts, but cannot be
+     * executed. They must be listed in the same order as in {@link #of}, which {@code CapabilitiesTest} verifies.
      */
     static CommandDispatcher described() {
         List<CommandDefinition<?, ?>> all = new ArrayList<>();

@@ -43,7 +43,10 @@ final class CertificateReloader implements AutoCloseable {
         return newThread;
     });
 
-    /** Creates the watcher. {@code renew} reloads all certificates, and runs on the thread of {@link LocalNodeSettingsManager}. */
+    /**
+     * Creates a reloader that calls {@code renew} to reload all certificates. The call runs on the thread of
+     * {@link LocalNodeSettingsManager}.
+     */
     CertificateReloader(NodeOptions options, LocalNodeSettingsManager changes, Runnable renew, MeterRegistry registry) {
         this.monitor = new TaskMonitor("certificate-file-watch", registry);
         this.options = options;
@@ -65,7 +68,7 @@ final class CertificateReloader implements AutoCloseable {
             }
             monitor.succeeded();
         } catch (RuntimeException failure) {
-            monitor.failed(failure); // The exception is not rethrown, because that would cancel the periodic task.
+            monitor.failed(failure); // Rethrowing the exception would cancel the periodic file check.
         }
     }
 

@@ -16,12 +16,13 @@ final class DataDirectoryOwnership {
     private DataDirectoryOwnership() {}
 
     /**
-     * Refuses to run as root in a data directory that belongs to another user. As an exception, root may continue to
-     * use a directory whose cluster state it already owns. The exception does not apply to the data directory of the
-     * packaged system service.
+     * Refuses to start the node as root if the data directory belongs to another user.
+     *
+     * <p>Root is still allowed if the cluster state in the directory already belongs to root, except in the data
+     * directory of the packaged system service.
      *
      * @param user the current user
-     * @param runCommand the command line that was used
+     * @param runCommand the command line that started the node
      */
     static void requireOwner(Path data, String user, Installation installation, String runCommand)
             throws StartException {
@@ -48,7 +49,10 @@ final class DataDirectoryOwnership {
         }
     }
 
-    /** Returns the message for a failed start. If a permission was denied, it gives the reason and the remedy. */
+    /**
+     * Returns the error message for a failed node start. If the start failed because access to a file was denied, the
+     * message explains why and how to fix it.
+     */
     static String explain(StartException failed, Path data, String user) {
         String message = String.valueOf(failed.getMessage());
         String denied = deniedFile(failed);

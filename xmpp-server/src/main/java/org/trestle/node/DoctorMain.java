@@ -28,7 +28,8 @@ import org.trestle.node.shell.StartCommand;
  */
 public final class DoctorMain {
     static {
-        // Set the locale before libraries load, because they use its digits in file names.
+        // Set a neutral locale before any library loads, because libraries format numbers in file names with the
+        // default locale.
         Locale.setDefault(Locale.ROOT);
     }
 

@@ -79,7 +79,10 @@ final class EdgeInitializer {
         return EdgeRecord.isValidName(host) ? host : "edge1";
     }
 
-    /** Loads the file. If it is missing or empty, it is first written from the options, unless they are invalid. */
+    /**
+     * Loads the edge proxy's configuration file. If the file is missing or empty, it is first created from the
+     * command-line options. No file is created from invalid options.
+     */
     private static NodeOptions configuration(Path file, Map<String, String> given)
             throws ConfigurationException, ConsoleException, IOException {
         boolean exists = Files.exists(file);

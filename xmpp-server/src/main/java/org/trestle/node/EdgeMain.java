@@ -27,7 +27,8 @@ import org.trestle.node.shell.ConsoleException;
 /** The entry point of {@code trestle edge}, which runs an edge, and of {@code trestle edge init}, which prepares its enrollment. */
 public final class EdgeMain {
     static {
-        // Set the locale before libraries load, because they use its digits in file names.
+        // Set a neutral locale before any library loads, because libraries format numbers in file names with the
+        // default locale.
         Locale.setDefault(Locale.ROOT);
     }
 

@@ -23,7 +23,8 @@ import org.trestle.node.shell.Utf8Input;
 /** The entry point of {@code trestle run}, which runs one node until it is stopped. */
 public final class Main {
     static {
-        // This must run before other classes load, because libraries use the default locale's digits in file names.
+        // Set a neutral locale before any library loads, because libraries format numbers in file names with the
+        // default locale.
         Locale.setDefault(Locale.ROOT);
     }
 
@@ -135,7 +136,7 @@ public final class Main {
         if (config.node().tlsProvider() == ServerTls.Provider.JDK) {
             System.setProperty(
                     "io.netty.handler.ssl.noOpenSsl",
-                    "true"); // Disabling OpenSSL globally makes the connections between nodes use the JDK's TLS too.
+                    "true"); // Disable OpenSSL globally, so that connections between nodes also use the JDK's TLS.
         }
         return run(config, err);
     }

@@ -15,7 +15,10 @@ import org.slf4j.LoggerFactory;
  * unless that is mounted noexec, as on hardened hosts. Must run before the first native library is loaded.
  */
 final class NativeLibraryDirectory {
-    /** Netty's system property; JNA is given the same directory. */
+    /**
+     * The system property that names the directory into which Netty unpacks native libraries. JNA is configured with
+     * the same directory.
+     */
     static final String PROPERTY = "io.netty.native.workdir";
 
     private static final Logger log = LoggerFactory.getLogger(NativeLibraryDirectory.class);

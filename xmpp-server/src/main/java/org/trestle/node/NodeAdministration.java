@@ -114,7 +114,8 @@ final class NodeAdministration {
         WebService.Dependencies webDependencies = webDependencies();
         WebService web = new WebService(webDependencies);
         monitoring.reachability.observe(web.server());
-        // The remote interfaces expose the commands of the subsystems above, so they start last.
+        // Add the remote administration interfaces last, so that they start after the subsystems whose commands they
+        // expose.
         capabilities.add(new WebCapability(web));
         capabilities.add(services.edges.tunnels(options, services, webDependencies));
         capabilities.add(new SharedPortService(new SharedPortService.Dependencies(

@@ -79,7 +79,7 @@ final class NodeAuthentication {
                 timers::nanos);
     }
 
-    /** Creates the executor for the cleanup. Its thread exists only while it has work. */
+    /** Creates the executor for account cleanup tasks. Its single thread exists only while there are tasks. */
     private static ExecutorService cleanupThread() {
         return new ThreadPoolExecutor(
                 0,

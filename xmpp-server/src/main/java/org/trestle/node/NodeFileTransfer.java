@@ -31,8 +31,9 @@ final class NodeFileTransfer implements FileServices {
                         config.data().resolve(UploadService.DIRECTORY), DiskBlobStore.aboveReserve(config.data())),
                 BucketAccess::connectToS3,
                 () -> {
-                    // Users share download links with other people, so the links use the most public address available:
-                    // the URL for guests, or else the origin that the edge proxies publish, or else this node's own.
+                    // Base download links on the most public address available, because users share these links with
+                    // other people. In order of preference, this is the URL configured for guests, the origin that the
+                    // edge proxies publish, or this node's own origin.
                     String guestUrl = guests.get().url();
                     return guestUrl != null && guestUrl.matches("https://[^/]+") ? guestUrl : edges.joinOrigin(own);
                 },
@@ -67,7 +68,10 @@ final class NodeFileTransfer implements FileServices {
         return proxy.isOffered() ? proxy : null;
     }
 
-    /** Returns the external services (XEP-0215) in {@code relays}, extended by the file transfer services. */
+    /**
+     * Returns a source of external services (XEP-0215) that offers this node's file transfer services in addition to
+     * the TURN servers in {@code relays}.
+     */
     ExternalServices addTo(ExternalServices relays) {
         return new Combined(relays, this);
     }

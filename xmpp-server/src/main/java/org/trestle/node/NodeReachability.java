@@ -62,8 +62,8 @@ final class NodeReachability {
                                 Stream.ofNullable(runtime.settings.domain()), runtime.settings.domainNames().stream())
                         .distinct()
                         .toList(),
-                // Exclude the host names that the edge proxies publish. A node may be unable to reach the public side
-                // of an edge, and the edge diagnostics check those names separately.
+                // Supply the host name of the URL for guests, unless the edge proxies publish that name. A node may be
+                // unable to reach an edge's public address, so the edge diagnostics check such names separately.
                 () -> JoinPageHostCheck.namesOf(guests.get().url()).stream()
                         .filter(name -> !edges.joinNames().contains(name))
                         .toList(),
@@ -84,8 +84,7 @@ final class NodeReachability {
     /**
      * Lists the edge proxies as targets for the probe that tests reachability from outside.
      *
-     * @param offered the TURN servers that are offered to outside clients, and the source of the credentials for each
-     *     edge
+     * @param offered supplies the TURN servers that are offered to outside clients, and their credentials
      */
     private record Edges(EdgeProxyWiring edges, ExternalServices offered) implements EdgeProbeTargets {
         @Override

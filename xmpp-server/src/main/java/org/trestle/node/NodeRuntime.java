@@ -98,8 +98,8 @@ final class NodeRuntime {
     }
 
     /**
-     * Creates one event loop per processor, and at least two. More loops would only wake each other for stanzas that
-     * could have been written together.
+     * Creates one event loop per processor, and at least two. More loops would add only overhead: more stanzas would
+     * cross threads, and fewer could be written together.
      */
     private static EventLoopGroup loops() {
         return NettyTransportSelector.group(Math.max(2, Runtime.getRuntime().availableProcessors()), "loop");

@@ -17,7 +17,8 @@ import org.trestle.node.shell.Invocation;
 /** The entry point of {@code trestle probe outside}, which runs on a machine that has no node. */
 public final class ProbeMain {
     static {
-        // Set the locale before libraries load, because they use its digits in file names.
+        // Set a neutral locale before any library loads, because libraries format numbers in file names with the
+        // default locale.
         Locale.setDefault(Locale.ROOT);
     }
 
@@ -34,8 +35,8 @@ public final class ProbeMain {
     static int run(List<String> args, PrintStream out) throws IOException {
         List<String> typed = new ArrayList<>(List.of("probe"));
         typed.addAll(args);
-        // Only the probe can run here. The other commands are registered so that the output recognizes them in its
-        // advice and prefixes them with "trestle".
+        // Register all console commands, although only the probe can run here. The probe's advice suggests other
+        // commands, and the dispatcher must know them in order to add the prefix "trestle".
         List<ConsoleCommand<?>> commands =
                 new ArrayList<>(Capabilities.described().commands());
         ConsoleCommand<?> probe = OutsideProbeCommand.command();

@@ -84,7 +84,7 @@ final class StartupDiagnosis {
             }
             return owner != null;
         } catch (IOException unreadable) {
-            return false; // The check of the data directory's files reports this failure later.
+            return false; // Ignore the error here; checkFiles() reports it later.
         }
     }
 

@@ -12,7 +12,7 @@ import org.slf4j.LoggerFactory;
 final class SystemdNotifier {
     private static final Logger log = LoggerFactory.getLogger(SystemdNotifier.class);
 
-    /** Defined in sysexits.h. */
+    /** The exit code for a configuration error, as defined in sysexits.h. */
     private static final int EX_CONFIG = 78;
 
     private SystemdNotifier() {}

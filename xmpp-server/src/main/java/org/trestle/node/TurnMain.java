@@ -50,7 +50,8 @@ import org.trestle.turn.relay.AlternateServers;
  */
 public final class TurnMain {
     static {
-        // Set the locale before libraries load, because they use its digits in file names.
+        // Set a neutral locale before any library loads, because libraries format numbers in file names with the
+        // default locale.
         Locale.setDefault(Locale.ROOT);
     }
 

@@ -93,8 +93,8 @@ public final class TrustedProxyPolicy {
                     Objects.requireNonNullElse(ForwardingHeaders.address(entry), ConnectionPeer.UNKNOWN);
             peer = peer.reporting(reported, proxy.server(), ConnectionPeer.Path.PROXY);
             hop++;
-            // Follow the chain of forwarded addresses only through configured proxies. The next entry was written by
-            // the host that the current entry names, so it cannot be trusted if that host is not a proxy.
+            // Stop at the first forwarded address that is not a configured proxy. Each proxy adds the address of its
+            // own client to the header, so all further entries were supplied by an untrusted host.
             if (!peer.client().equals(reported) || !peer.isIn(configured)) {
                 break;
             }

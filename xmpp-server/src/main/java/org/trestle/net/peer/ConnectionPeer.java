@@ -51,13 +51,16 @@ public record ConnectionPeer(
         }
     }
 
-    /** Returns the peer of a socket. A channel that has no IP addresses gets unresolved ones. */
+    /**
+     * Returns the directly connected client of a channel. If the channel has no IP addresses, the result contains
+     * unresolved placeholder addresses.
+     */
     public static ConnectionPeer of(Channel channel) {
         return new ConnectionPeer(
                 internet(channel.remoteAddress()), internet(channel.localAddress()), Path.DIRECT, null);
     }
 
-    /** Returns a directly connected client for which the server address does not matter. */
+    /** Returns a directly connected client with the given address. The server address is set to {@link #UNKNOWN}. */
     public static ConnectionPeer direct(InetSocketAddress client) {
         return new ConnectionPeer(client, UNKNOWN, Path.DIRECT, null);
     }
@@ -74,8 +77,10 @@ public record ConnectionPeer(
     }
 
     /**
-     * Returns the client that this peer, a trusted proxy, has reported. If a remote proxy reports a loopback address,
-     * the client runs on the proxy's host and not on this one, so the result has the proxy's address instead.
+     * Returns the client whose address this peer, a trusted proxy, has reported.
+     *
+     * <p>If a proxy on another host reports a loopback address, the proxy's own address is used instead. Such a client
+     * runs on the proxy's host, and must not be mistaken for a local client.
      */
     public ConnectionPeer reporting(InetSocketAddress reported, InetSocketAddress destination, Path through) {
         boolean proxyHost = isLoopback(reported) && !isLoopback(client);

@@ -13,7 +13,10 @@ import org.trestle.turn.policy.IpNetwork;
  * records. Without this check, that party could make the host send data to services of the internal network.
  */
 public final class OutboundAddressPolicy {
-    /** The IPv4 ranges that are not globally reachable (RFC 6890), except those for documentation, which route nowhere. */
+    /**
+     * The IPv4 ranges that are not globally reachable (RFC 6890). The ranges reserved for documentation are omitted,
+     * because they are not routed anywhere.
+     */
     private static final List<IpNetwork> SPECIAL_IPV4 = Stream.of(
                     "0.0.0.0/8",
                     "10.0.0.0/8",

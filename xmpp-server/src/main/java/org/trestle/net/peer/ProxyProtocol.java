@@ -59,7 +59,10 @@ public final class ProxyProtocol {
         return peer.path() == ConnectionPeer.Path.DIRECT && peer.isIn(required.or(optional));
     }
 
-    /** Interprets the first bytes from the peer of a socket. */
+    /**
+     * Checks the first bytes of a connection for a PROXY protocol header. The result identifies the client, asks for
+     * more bytes, or rejects the connection.
+     */
     public Result read(ByteBuf in, ConnectionPeer socket) {
         ProxyHeader header = ProxyHeader.read(in);
         if (header == null) {

@@ -74,7 +74,7 @@ public final class ProxyProtocolHandler extends ByteToMessageDecoder {
      * because TCP health checks often end with a reset, and a proxy's connection has no other handler for them yet.
      */
     @Override
-    @SuppressWarnings("deprecation") // netty still reports inbound errors through this method
+    @SuppressWarnings("deprecation") // Netty still reports inbound errors through this deprecated method.
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
         if (cause instanceof IOException) {
             context.close();

@@ -51,12 +51,12 @@ public final class PortCounters {
         adder(tag).increment();
     }
 
-    /** Returns the names of all outcomes. */
+    /** Returns the metric tag of each connection outcome that is counted. */
     public Set<String> tags() {
         return Set.copyOf(counts.keySet());
     }
 
-    /** Returns the count since the port was opened. */
+    /** Returns how many connections have had the outcome {@code tag} since the port was opened. */
     public long total(String tag) {
         return adder(tag).sum();
     }

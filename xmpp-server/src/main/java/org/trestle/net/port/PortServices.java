@@ -14,8 +14,8 @@ record PortServices(List<PortService> all) {
     }
 
     /**
-     * Returns the service whose TLS context to use, or null if the client offers only unsupported protocols (RFC 7301
-     * 3.2).
+     * Selects the service whose TLS context answers this ClientHello. Returns null if the client offers only
+     * unsupported ALPN protocols (RFC 7301 3.2).
      */
     @Nullable
     PortService choose(ClientHello hello, String address) {
@@ -50,7 +50,10 @@ record PortServices(List<PortService> all) {
         return null;
     }
 
-    /** Returns the service that recognizes these first bytes, or null if none does yet. See {@link #undecided}. */
+    /**
+     * Returns the service whose protocol matches the first bytes of a connection, or null if none matches. After a null
+     * result, {@link #undecided} tells whether more bytes could still produce a match.
+     */
     @Nullable
     PortService forFirstBytes(ByteBuf bytes) {
         for (PortService service : all) {
@@ -61,7 +64,7 @@ record PortServices(List<PortService> all) {
         return null;
     }
 
-    /** Whether any service needs more bytes to decide. */
+    /** Returns whether any service needs more bytes to decide if the connection uses its protocol. */
     boolean undecided(ByteBuf bytes) {
         return !bytes.isReadable() || all.stream().anyMatch(service -> service.recognizes(bytes) == null);
     }

@@ -38,7 +38,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         LISTENING,
         /** Input is buffered for the service that takes over the connection. */
         HANDING_OVER,
-        /** Input is discarded. */
+        /** Protocol detection has ended, and any further input is discarded. */
         OVER
     }
 
@@ -201,13 +201,14 @@ final class ProtocolDetector extends ByteToMessageDecoder {
         if (phase == Phase.LISTENING) {
             super.channelReadComplete(ctx);
         } else {
-            // Bypass ByteToMessageDecoder, which would request more input because no message has been decoded.
+            // Pass the event on directly. The superclass, ByteToMessageDecoder, would read more input because no
+            // message has been decoded, but protocol detection needs no more input.
             ctx.fireChannelReadComplete();
         }
     }
 
     @Override
-    @SuppressWarnings("deprecation") // Netty deprecates this method only for handlers that are not inbound.
+    @SuppressWarnings("deprecation") // The deprecation does not apply to inbound handlers such as this one.
     public void exceptionCaught(ChannelHandlerContext ctx, Throwable cause) {
         // ByteToMessageDecoder wraps every exception in a DecoderException, so only the cause shows whether this is an
         // internal error or invalid input.

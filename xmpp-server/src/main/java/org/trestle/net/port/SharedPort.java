@@ -32,12 +32,12 @@ public final class SharedPort {
     private final ChannelGroup undecided;
 
     /**
-     * The settings of a shared port.
+     * The settings of a port that several protocols share.
      *
-     * @param services the services; the first one is the default for TLS clients that indicate no service
+     * @param services the services on the port; the first one is the default for TLS clients that indicate no service
      * @param option the configuration option that sets the port, for error messages
-     * @param proxies the peers that send a PROXY protocol header first
-     * @param buffers the budgets that its connections are charged to
+     * @param proxies determines which peers send a PROXY protocol header
+     * @param buffers the memory limits for the buffers of the port's connections
      */
     public record Settings(
             List<PortService> services,
@@ -153,8 +153,8 @@ public final class SharedPort {
             channel.pipeline().addLast(guard.watch(new ProtocolDetector(connection, false)));
             open.add(channel);
             if (portState.admission().closed()) {
-                // Another thread has closed the port and may have missed this new connection, so close the connection
-                // here.
+                // Close this new connection, because the port has been closed. The thread that closed the port may not
+                // have seen the connection yet.
                 channel.close();
             }
         }

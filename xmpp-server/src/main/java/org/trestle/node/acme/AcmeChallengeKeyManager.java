@@ -49,7 +49,10 @@ final class AcmeChallengeKeyManager extends X509ExtendedKeyManager {
         return null;
     }
 
-    /** Returns the challenge token for a name, which serves as the key alias, or null if there is no challenge. */
+    /**
+     * Returns the key alias of the validation certificate for a DNS name, or null if the name has no pending challenge.
+     * The alias is the challenge's token. The certificate is generated on first use.
+     */
     private @Nullable String alias(String name) {
         AcmeChallengeStore.Challenge pending = challenges.of(name);
         if (pending == null) {

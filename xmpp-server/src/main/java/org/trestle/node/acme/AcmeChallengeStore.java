@@ -23,11 +23,11 @@ public final class AcmeChallengeStore {
     private final Supplier<Instant> clock;
 
     /**
-     * A pending challenge.
+     * A pending ACME challenge.
      *
-     * @param token identifies it for HTTP-01 (RFC 8555 8.3)
-     * @param name identifies it for TLS-ALPN-01 (RFC 8737 3)
-     * @param authorization the key authorization: the token and the thumbprint of the account key
+     * @param token the token by which an HTTP-01 request identifies the challenge (RFC 8555 8.3)
+     * @param name the DNS name by which a TLS-ALPN-01 handshake identifies the challenge (RFC 8737 3)
+     * @param authorization the key authorization, which consists of the token and the thumbprint of the account key
      */
     public record Challenge(String token, String name, String authorization, Instant end) {}
 

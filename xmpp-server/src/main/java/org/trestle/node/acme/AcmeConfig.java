@@ -24,9 +24,9 @@ public record AcmeConfig(
     public enum ChallengeType {
         /** TLS-ALPN-01 if there is a shared port, otherwise HTTP-01. */
         AUTO,
-        /** RFC 8555 8.3. */
+        /** The HTTP-01 challenge (RFC 8555 8.3). */
         HTTP_01,
-        /** RFC 8737. */
+        /** The TLS-ALPN-01 challenge (RFC 8737). */
         TLS_ALPN_01
     }
 
@@ -72,7 +72,7 @@ public record AcmeConfig(
                 return directory;
             }
         } catch (IllegalArgumentException noUrl) {
-            // The statement below reports the invalid option.
+            // The text is not a URL. The exception thrown below reports this to the operator.
         }
         throw options.invalid(
                 ACME + "directory", "the URL of an ACME directory, such as https://ca.example.com/directory");

@@ -73,7 +73,7 @@ final class AcmeFailure extends Exception {
                 failed);
     }
 
-    /** Combines the failures of single names. The remedy is that of the first one. */
+    /** Combines the failures for individual DNS names into one failure, which suggests the remedy of the first. */
     static AcmeFailure of(String prefix, Collection<AcmeFailure> failures) {
         return new AcmeFailure(
                 prefix

@@ -79,7 +79,10 @@ public final class AcmeNames {
         return List.copyOf(names);
     }
 
-    /** Returns the names without which a certificate is useless: the configured ones, or a public primary domain. */
+    /**
+     * Returns the DNS names that the certificate must contain. These are the explicitly configured names if there are
+     * any, and otherwise the primary XMPP domain, provided that it is a public name.
+     */
     List<String> required() {
         String primary = settings.domain();
         if (!config.names().isEmpty() || primary == null) {
@@ -91,9 +94,9 @@ public final class AcmeNames {
     }
 
     /**
-     * Returns whether the next order should try to keep a name that is in the current certificate but not in
-     * {@link #wanted}. This applies to Jitsi Meet's internal domains and to the nodes' host names, because Jicofo and
-     * call bridges may still verify the certificate against them.
+     * Returns whether a name in the current certificate should be requested again although it is not in
+     * {@link #wanted}. This is the case for Jitsi Meet's internal domains and the nodes' host names, because Jicofo and
+     * call bridges may still expect them in the certificate.
      */
     boolean isRetained(String name) {
         return config.names().isEmpty()

@@ -184,7 +184,10 @@ final class AcmeOrder {
         return omitted;
     }
 
-    /** Creates the order with the cluster's account, or with a new account if the CA does not accept that one. */
+    /**
+     * Creates the order with the cluster's stored ACME account. A new account is created if none is stored, or if the
+     * CA no longer knows the stored one.
+     */
     private Order place(Session session, List<String> names, @Nullable X509Certificate replaces)
             throws AcmeException, ConsoleException, PkiException, GeneralSecurityException, IOException {
         AcmeStore.Account known = dependencies.rows().account(directory());

@@ -75,10 +75,7 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
     /** The earliest time of the next check after a local failure, so that the CA is not contacted again immediately. */
     private Instant nextCheck = Instant.EPOCH;
 
-    /**
-     * The fingerprint of the {@link OrderPlan} (the description of the certificate to order) of this node's last
-     * attempt.
-     */
+    /** Identifies the certificate that this node last tried to order; see {@link OrderPlan#fingerprint}. */
     private String lastAttempted = "";
 
     /** The event that started a check of the certificate. */
@@ -258,16 +255,18 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
             }
             boolean abandoned = now.isAfter(before.next().plus(AcmeOrder.ORDER_TIMEOUT)) && now.isAfter(before.until());
             if (!before.problem().isEmpty() && (before.by().equals(self) || abandoned)) {
-                // Clear the status of a failed order that is no longer needed, for example because its domain was
-                // removed. The node that placed the order clears it immediately. Other nodes wait until the retry is
-                // overdue, because the ordering node may have newer options or renewal information.
+                // Clear the stored status of the failed order, because no order is needed any more (for example, its
+                // domain was removed). The node that placed the order does this immediately. Any other node waits until
+                // the retry is overdue, because its options or renewal information may be older than those of the
+                // ordering node.
                 Await.done(dependencies.rows().clearOrder(), Await.CHANGE_TIMEOUT);
             }
             return;
         }
         String fingerprint = plan.fingerprint(dependencies.config().directory().toString());
-        // Skip the backoff if this order's plan differs from that of the failed order. Each node skips it only once per
-        // plan; otherwise two nodes with different plans would take turns ordering without a pause.
+        // Skip the backoff if the certificate to order (the plan) differs from the one whose order failed. Do so only
+        // once per plan on each node. Otherwise two nodes with different plans would take turns ordering without a
+        // pause.
         boolean newPlan = !fingerprint.equals(before.plan()) && !fingerprint.equals(lastAttempted);
         if (trigger == Trigger.TIMER && !newPlan && now.isBefore(before.next())) {
             return;
@@ -292,7 +291,7 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
             return;
         }
         lastAttempted = fingerprint;
-        // Check again, because another node may just have obtained the certificate.
+        // Check again whether an order is needed, because another node may have just obtained the certificate.
         OrderPlan confirmed = plan(trigger);
         if (confirmed == null) {
             Await.done(dependencies.rows().clearOrder(), Await.CHANGE_TIMEOUT);
@@ -362,8 +361,8 @@ public final class AcmeRenewer implements AcmeControl, AutoCloseable {
     }
 
     /**
-     * Returns the current ACME problems. There are two kinds: the last order failed, or a node with different ACME
-     * options obtained the certificate. Thread-safe.
+     * Returns the current ACME problems. A problem is reported if the last order failed, or if the certificate was
+     * obtained by a node whose ACME options differ from this node's. Thread-safe.
      */
     public List<CertificateProblem> concerns() {
         List<CertificateProblem> concerns = new ArrayList<>();

@@ -35,7 +35,10 @@ public final class AcmeStore {
     private static final String ORDER = "order";
     private static final String FINALIZED = "finalized";
 
-    /** Earlier releases ignore fields at the end of a row, so fields are appended without changing the version. */
+    /**
+     * The encoding of the stored rows. New fields can be appended without a new version number, because earlier
+     * releases ignore trailing fields.
+     */
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     private final Tables tables;
@@ -49,10 +52,11 @@ public final class AcmeStore {
     record Account(String directory, String location, KeyPair key) {}
 
     /**
-     * How a certificate was ordered.
+     * Records how a certificate was ordered.
      *
-     * @param names the names of the order, which the CA may have extended in the certificate
-     * @param options the {@linkplain AcmeConfig#fingerprint options} of the ordering node; empty if they are unknown
+     * @param names the DNS names that were requested; the CA may have added others to the certificate
+     * @param options the {@linkplain AcmeConfig#fingerprint fingerprint} of the ordering node's ACME options; empty if
+     *     unknown
      */
     record Origin(String directory, List<String> names, String options, Instant obtained) {}
 
@@ -60,14 +64,17 @@ public final class AcmeStore {
     record Issued(X509Certificate certificate, Origin origin) {}
 
     /**
-     * An order for which a certificate has been requested but not yet downloaded. Any node can complete it.
+     * An ACME order whose certificate has been requested but not yet downloaded. Any node can complete the order.
      *
      * @param location the URL of the order
-     * @param key the key of the certificate
+     * @param key the key pair for the requested certificate
      */
     record FinalizedOrder(String directory, String location, List<String> names, KeyPair key, Instant at) {}
 
-    /** The stored private key and certificate chain. The origin is null in rows that earlier releases wrote. */
+    /**
+     * The stored private key and certificate chain. {@code origin} records how the certificate was ordered; it is null
+     * in rows that earlier releases wrote.
+     */
     @SuppressWarnings("ArrayRecordComponent") // equals() is never called, so array components are harmless.
     private record CertificateRow(
             byte[] key, byte[] chain, @Nullable Origin origin) {
@@ -105,14 +112,15 @@ public final class AcmeStore {
     }
 
     /**
-     * The status of the latest order.
+     * The status of the latest certificate order.
      *
      * @param by the node that performs the order
-     * @param until when that node's claim on the order expires
+     * @param until the time at which that node's exclusive right to perform the order expires
      * @param failures the number of consecutive failures
      * @param next the earliest time of the next attempt
      * @param problem the CA's error message, or empty if there was no failure
-     * @param plan the {@linkplain OrderPlan#fingerprint plan} that the failures apply to
+     * @param plan the {@linkplain OrderPlan#fingerprint fingerprint} of the certificate request to which the failures
+     *     apply
      */
     record OrderStatus(
             String by,
@@ -149,7 +157,10 @@ public final class AcmeStore {
         return row == null ? null : CertificateRow.decode(row).identity(now);
     }
 
-    /** Returns the most recently issued certificate with its origin, or null if there is none. */
+    /**
+     * Returns the most recently issued certificate and the record of how it was ordered, or null if there is no
+     * certificate.
+     */
     @Nullable
     Issued issued(Instant now) throws PkiException {
         Row row = tables.get(TABLE, CERTIFICATE);
@@ -160,8 +171,8 @@ public final class AcmeStore {
         X509Certificate certificate = stored.identity(now).certificate();
         Origin origin = stored.origin();
         if (origin == null) {
-            // Earlier releases stored no origin. Derive it from the certificate and from the stored account, with which
-            // the certificate was ordered.
+            // Earlier releases did not record how the certificate was ordered. Reconstruct that record from the
+            // certificate and from the stored ACME account, which placed the order.
             Account account = account();
             origin = new Origin(
                     account == null ? "" : account.directory(),
@@ -232,8 +243,10 @@ public final class AcmeStore {
     }
 
     /**
-     * Replaces the stored ACME account. A certificate without a stored {@link Origin} gets its origin from the current
-     * account (see {@link #issued}). That origin is therefore saved in the same change, before the old account is lost.
+     * Replaces the stored ACME account.
+     *
+     * <p>For a certificate from an earlier release, only the old account shows which CA issued it (see
+     * {@link #issued}). The same change therefore stores this information in the certificate's {@link Origin}.
      */
     CompletionStage<Tables.Outcome> account(Account account, Instant now) throws PkiException {
         Change.Builder change = Change.of().put(TABLE, ACCOUNT, FORMAT.write(out -> {
@@ -282,7 +295,10 @@ public final class AcmeStore {
                                 row.version()));
     }
 
-    /** Writes the status only if it has not changed since it was read, so that only one node can claim an order. */
+    /**
+     * Stores the order status, unless the stored status has changed since it was read. This ensures that only one node
+     * starts an order.
+     */
     CompletionStage<Tables.Outcome> progress(OrderStatus progress) {
         return tables.commit(Change.of()
                 .put(

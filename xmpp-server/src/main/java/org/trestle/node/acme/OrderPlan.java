@@ -9,10 +9,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Describes the certificate to order from the CA, and the reason for the order.
  *
- * @param names the names to request
+ * @param names the DNS names to request
  * @param required the names that must be validated; any other name is omitted if the CA does not validate it
- * @param current the names in the current certificate if the order is needed only because the names have changed;
- *     otherwise empty
+ * @param current the names in the current certificate. Empty unless a change of names is the only reason for the order.
  * @param replaces the current certificate if the same CA issued it (RFC 9773 section 5)
  */
 record OrderPlan(

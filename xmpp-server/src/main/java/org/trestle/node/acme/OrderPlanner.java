@@ -62,8 +62,8 @@ final class OrderPlanner {
             return new OrderPlan(Reason.DIRECTORY_CHANGED, all, required, Set.of(), null);
         }
         if (!urgent) {
-            // Require the wanted names that the current certificate already has, so that a temporary validation
-            // failure, such as a node that is down, does not drop them.
+            // Make a name mandatory if it is still wanted and is in the current certificate. Otherwise a temporary
+            // validation failure, such as a node that is down, would drop the name from the new certificate.
             wanted.stream().filter(present::contains).forEach(required::add);
         }
         if (requested || !now.isBefore(schedule.update(current, now))) {
@@ -76,9 +76,11 @@ final class OrderPlanner {
     }
 
     /**
-     * Returns whether a node with other ACME options has obtained the certificate since this node started, as happens
-     * during a rolling restart. This node then leaves the certificate alone; otherwise the two nodes would replace each
-     * other's certificates until the CA's rate limit is reached. Thread-safe.
+     * Returns whether this node's ACME options appear to be out of date. Thread-safe.
+     *
+     * <p>This is the case if a node with different options has obtained the certificate since this node started, as
+     * happens during a rolling restart. This node then does not replace the certificate. Otherwise the two nodes would
+     * replace each other's certificates until the CA's rate limit is reached.
      */
     boolean isOutdated() {
         return outdated;

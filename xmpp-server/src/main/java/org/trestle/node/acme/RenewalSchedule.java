@@ -26,7 +26,10 @@ import org.trestle.turn.journal.TerminalEscaper;
 final class RenewalSchedule {
     private static final Logger log = LoggerFactory.getLogger(RenewalSchedule.class);
 
-    /** The bounds on the CA's Retry-After header, and the interval if there is none (RFC 9773 section 4.3). */
+    /**
+     * The minimum interval between requests for the CA's renewal information. It applies even if the CA's Retry-After
+     * header allows a shorter one (RFC 9773 section 4.3).
+     */
     private static final Duration MIN_POLL_INTERVAL = Duration.ofMinutes(1);
 
     private static final Duration MAX_POLL_INTERVAL = Duration.ofDays(1);
@@ -75,14 +78,20 @@ final class RenewalSchedule {
         return clamp(suggested, issued.origin().obtained().plus(MIN_CERTIFICATE_AGE), latest(issued.certificate()));
     }
 
-    /** Returns the time that was chosen from the CA's window, or null if there is none. Thread-safe. */
+    /**
+     * Returns the renewal time that was chosen within the CA's suggested renewal window, or null if no window is known.
+     * Thread-safe.
+     */
     @Nullable
     Instant suggested(Issued issued) {
         Suggestion known = latestSuggestion;
         return known == null || !known.certificate().equals(issued.certificate()) ? null : known.renewAt();
     }
 
-    /** Polls the CA if that is due, and returns the time of the renewal. It blocks. */
+    /**
+     * Returns the time at which to renew the certificate. If the CA's renewal information is due to be refreshed, this
+     * first fetches it, which blocks.
+     */
     Instant update(Issued issued, Instant now) {
         Suggestion known = latestSuggestion;
         boolean due =
@@ -111,8 +120,8 @@ final class RenewalSchedule {
             if (seconds <= 0) {
                 throw new AcmeProtocolException("the suggested window does not end after its start");
             }
-            // Choose the renewal time within the CA's window from the certificate's serial number. The number is
-            // random, yet gives the same time on every node and at every poll.
+            // Use the certificate's serial number to pick a renewal time within the CA's suggested window. The serial
+            // number is random, but it yields the same time on every node and after every poll.
             Instant renewAt = start.plusSeconds(
                     Math.floorMod(certificate.getSerialNumber().longValue(), seconds));
             if (!renewAt.equals(unchanged.renewAt())) {

@@ -36,7 +36,10 @@ public final class TlsAlpnChallengeService implements PortService {
         return "no-acme";
     }
 
-    /** Offers the protocol only while a challenge is pending, so that it discloses nothing at other times. */
+    /**
+     * Returns the ALPN protocol of TLS-ALPN-01 while a challenge is pending. At other times the list is empty, so that
+     * the port does not reveal this service.
+     */
     @Override
     public List<String> protocols() {
         return challenges.anyPending() ? List.of(ALPN) : List.of();

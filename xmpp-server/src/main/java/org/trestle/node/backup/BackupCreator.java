@@ -31,8 +31,8 @@ import org.trestle.node.shell.ConsoleException;
  */
 public final class BackupCreator {
     /**
-     * The name of the RPC that fetches a node's local files for a backup. A response also shows that the node's version
-     * supports rollbacks.
+     * The name of the RPC that fetches a node's local files for a backup. It also serves as a version check: a node
+     * that answers this RPC supports rollbacks.
      */
     private static final String FILES = "backup-files";
 
@@ -45,7 +45,7 @@ public final class BackupCreator {
     private final BackupSections sections = new BackupSections();
 
     /**
-     * Also registers the handler for requests from other nodes.
+     * Creates the instance, and registers the RPC handler through which other nodes fetch this node's files.
      *
      * @param state supplies this node's settings
      * @param executor reads this node's files

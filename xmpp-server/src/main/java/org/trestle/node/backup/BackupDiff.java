@@ -21,7 +21,8 @@ import org.trestle.xmpp.feature.muc.maintenance.RoomBackup;
 
 /**
  * Computes the writes that make the replicated tables equal to a backup. The tables and the backup are each read once,
- * in the same order. Only the rooms, the guest accounts and the accounts to remove are held in memory.
+ * in the same order, so they need not fit in memory. Only the rooms, and the names of the accounts that are missing
+ * from the backup, are held in memory.
  */
 final class BackupDiff {
     private final TablesSnapshot now;
@@ -39,15 +40,18 @@ final class BackupDiff {
     private List<Change.Op> occupiedRooms = List.of();
     private boolean tracksDeletions;
 
-    /** Receives each write. */
+    /** Receives each write that is needed to make the tables match the backup. */
     @FunctionalInterface
     interface WriteSink {
         void accept(Change.Op op) throws ConsoleException, IOException;
     }
 
     /**
-     * @param running whether the cluster is serving clients, in which case offline messages and guest accounts are kept
-     * @param guests whether an account is a guest account, which expires automatically
+     * Creates a comparison of the current tables with a backup.
+     *
+     * @param running whether the cluster is serving clients; if so, its current offline messages and guest accounts are
+     *     kept
+     * @param guests tests whether an account is a guest account, which expires automatically
      */
     BackupDiff(TablesSnapshot now, boolean running, Predicate<String> guests, WriteSink sink) {
         this.now = now;
@@ -63,8 +67,8 @@ final class BackupDiff {
             left.remove(backup.table());
             tracksDeletions |= backup.table().equals(DeletedAccountTombstones.MIGRATIONS);
             if (!BackupTables.isSaved(backup.table())) {
-                // Skip this table. Backups from earlier releases contain transient state, such as room occupants, which
-                // must not be restored.
+                // Read past this table without restoring it. Backups from earlier releases contain tables of transient
+                // state, such as room occupants, which must not be restored.
                 readTable(backup, row -> {});
             } else if (RoomBackup.isRoomTable(backup.table())) {
                 readTable(backup, rooms::add);
@@ -85,8 +89,8 @@ final class BackupDiff {
     }
 
     /**
-     * Returns the writes that affect rooms with occupants. {@link #find} only collects these writes;
-     * {@link #restoreOccupiedRooms} applies them.
+     * Returns the writes that affect rooms that currently have occupants. These writes are handled separately:
+     * {@link #find} only collects them, and {@link #restoreOccupiedRooms} applies them.
      */
     List<Change.Op> occupiedRooms() {
         return occupiedRooms;
@@ -98,7 +102,10 @@ final class BackupDiff {
         }
     }
 
-    /** Whether the backup was made by a cluster that had already removed the affiliations of deleted accounts. */
+    /**
+     * Returns whether the backup comes from a cluster that removes the room affiliations of deleted accounts. An older
+     * backup may still contain such affiliations.
+     */
     boolean tracksDeletions() {
         return tracksDeletions;
     }
@@ -161,8 +168,8 @@ final class BackupDiff {
         if (running
                 && BackupTables.holdsNames(saved.table())
                 && now.get(DeletedAccountTombstones.TABLE, saved.key()) != null) {
-            // The rollback restores this deleted account or call bridge. Cancel the pending cleanup of its name, which
-            // would remove the restored affiliations.
+            // This deleted account or call bridge is being restored, so delete its tombstone. The tombstone would
+            // otherwise trigger a cleanup that removes the restored room affiliations.
             sink.accept(new Change.Op(DeletedAccountTombstones.TABLE, saved.key(), new byte[0], true, Change.ANY));
         }
     }

@@ -55,8 +55,9 @@ final class BackupFile {
     }
 
     /**
-     * Returns the name of the existing file, which is {@code name} with or without {@link #EXTENSION} appended. It runs
-     * before the passphrase is requested. The extension is optional, as in the legacy console.
+     * Returns the name under which the backup file exists: {@code name}, or else {@code name} with {@link #EXTENSION}
+     * appended. Operators may omit the extension, as in the legacy console. Called before the operator is asked for the
+     * passphrase.
      */
     private static String locate(Terminal terminal, String name) throws ConsoleException, IOException {
         try {
@@ -81,7 +82,7 @@ final class BackupFile {
         return summary;
     }
 
-    /** Returns a cipher for another file, with the same passphrase but a new key. */
+    /** Returns a cipher for writing another backup file. It uses this file's passphrase, but a new key. */
     BackupCipher newCipher(SecureRandom random) {
         return BackupCipher.of(passphrase, random);
     }

@@ -37,7 +37,7 @@ record BackupManifest(
             String client,
             @Nullable Map<String, byte[]> files) {
 
-        /** Returns the host of the cluster address. */
+        /** Returns the host part of the address at which other nodes reach this member. */
         String address() {
             return NodeAddress.parse(cluster, 1).host();
         }

@@ -12,10 +12,11 @@ import org.trestle.node.shell.ConsoleException;
 public interface BackupSection {
 
     /**
-     * A piece of a section. Keep it below a mebibyte, and split larger items.
+     * One piece of a backup section's data. An entry must be smaller than 1 MiB, so larger items must be split into
+     * several entries.
      *
-     * @param owner the bare JID of the account or room that the data belongs to, or another name
-     * @param items how many items this entry adds to the count that operators see
+     * @param owner the name of the data's owner, usually the bare JID of an account or room
+     * @param items the number of items in this entry, for the totals that are shown to operators
      */
     record Entry(String owner, int items, byte[] content) {}
 
@@ -26,12 +27,16 @@ public interface BackupSection {
 
     /** Reads the entries of a section in the order in which they were written. */
     interface EntryReader {
-        /** Returns null after the last entry. */
+        /** Returns the next entry of the section, or null after the last one. */
         @Nullable
         Entry next() throws IOException;
     }
 
-    /** Returns the name in the file, which is also the plural noun and JSON name of the count, such as {@code storedRecords}. */
+    /**
+     * Returns the name that identifies this section in the backup file, such as {@code storedRecords}. Command output
+     * also uses it to label the section's item count, so it must be a plural noun that is suitable as a JSON field
+     * name.
+     */
     String name();
 
     /**
@@ -40,15 +45,18 @@ public interface BackupSection {
      */
     boolean isEmpty() throws ConsoleException;
 
-    /** Writes the data of the owners for which {@code isSaved} holds. */
+    /**
+     * Writes this section's data to a backup. Data is included only if {@code isSaved} accepts the name of its owner,
+     * such as an account or a room.
+     */
     void save(Predicate<String> isSaved, EntryWriter out) throws IOException, ConsoleException;
 
-    /** Deletes all data, before a backup is restored onto this standalone node. */
+    /** Deletes all of this section's data on a standalone node, in preparation for restoring a backup. */
     void clear() throws ConsoleException;
 
     /**
-     * Adds the data in these entries, after the tables have been restored. A rollback passes only the entries of the
-     * accounts and rooms that it has brought back.
+     * Restores this section's data from the entries of a backup. Called after the replicated tables have been restored.
+     * During a rollback, it receives only the entries of the accounts and rooms that the rollback has recreated.
      */
     void restore(EntryReader in) throws IOException, ConsoleException;
 

@@ -33,9 +33,10 @@ final class BackupSections {
     }
 
     /**
-     * Returns a filter that selects the accounts and rooms whose data is saved in a backup. It excludes temporary
-     * rooms, and accounts and rooms that were created after the tables were captured. A restore does not recreate
-     * those, and a user who later takes the same name must not inherit their data.
+     * Returns a filter that selects the accounts and rooms whose bulk data is saved in a backup.
+     *
+     * <p>The filter excludes temporary rooms, as well as accounts and rooms that were created after the snapshot of the
+     * tables. A restore does not recreate them, so their data could pass to a user who later takes the same name.
      */
     static Predicate<String> savedOwners(TablesSnapshot saved, Tables current) {
         Set<String> rooms = new HashSet<>();

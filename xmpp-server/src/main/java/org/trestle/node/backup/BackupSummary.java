@@ -27,7 +27,7 @@ record BackupSummary(
 
     private static final String DOMAINS = "domains";
 
-    /** The categories that are counted for the operator, and the table of each. */
+    /** Maps each category that a backup summary counts to the table that holds its rows. */
     private static final Map<String, String> COUNTED = counted();
 
     private static Map<String, String> counted() {

@@ -11,7 +11,10 @@ final class BackupTables {
     /** The accounts table. It comes first in the file because it determines the owners of other rows. */
     static final String ACCOUNTS = "users";
 
-    /** The index of publish-subscribe nodes. The value of a row, and not its key, names the account that owns it. */
+    /**
+     * The table that indexes pubsub nodes. In this table, the owning account is named in a row's value rather than in
+     * its key.
+     */
     private static final String PUBSUB_NODES = "pubsub-nodes";
 
     private BackupTables() {}
@@ -34,8 +37,8 @@ final class BackupTables {
     }
 
     /**
-     * Returns whether the table's keys name accounts or call bridges, which can have room affiliations and
-     * subscriptions.
+     * Returns whether this is the table of accounts or of call bridges. Room affiliations and subscriptions can refer
+     * to the keys of these two tables.
      */
     static boolean holdsNames(String table) {
         return table.equals(ACCOUNTS) || table.equals("callbridges");

@@ -20,7 +20,10 @@ import org.trestle.xmpp.feature.muc.maintenance.RoomBackup;
 final class BackupWriter {
     static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
-    /** The format of a backup with sections. Earlier releases refuse it instead of restoring only a part. */
+    /**
+     * The file format version for backups that contain a {@link BackupSection}. Earlier releases cannot read sections;
+     * this version number makes them reject the file instead of restoring only part of it.
+     */
     static final VersionedEncoding FORMAT_WITH_SECTIONS = new VersionedEncoding(2);
 
     private BackupWriter() {}

@@ -152,7 +152,10 @@ public final class NodeFiles {
         }
     }
 
-    /** Returns the key, certificate and bundle of a source in this order, or an empty list if the source has none. */
+    /**
+     * Returns the key, certificate and CA bundle files that {@code files} contains for {@code source}, in that order.
+     * The list is empty if there are none.
+     */
     static List<PkiFile> of(Map<String, byte[]> files, Source source) {
         List<PkiFile> found = new ArrayList<>();
         for (Role role : Role.values()) {

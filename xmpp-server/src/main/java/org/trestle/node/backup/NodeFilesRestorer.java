@@ -34,13 +34,16 @@ final class NodeFilesRestorer {
         this.changes = changes;
     }
 
-    /** A part of the restore that can fail independently. */
+    /** One step of restoring a node's files and settings. If it fails, the other steps still run. */
     @FunctionalInterface
     private interface Part {
         void run() throws ConsoleException, IOException, PkiException;
     }
 
-    /** Restores the member's files, and returns a message for each part that failed or needs attention. */
+    /**
+     * Restores the files and settings of a member in the backup onto this node. Returns a message for each step that
+     * failed or needs the operator's attention.
+     */
     List<String> restore(BackupManifest.Member member) {
         Map<String, byte[]> files = member.files();
         if (files == null) {
@@ -90,8 +93,9 @@ final class NodeFilesRestorer {
                 }
                 return;
             }
-            // Restore the former member's self-signed certificate as if an operator had installed it. If it were stored
-            // as self-signed, this node would regenerate it, because it names another host.
+            // Restore the former member's self-signed certificate as an operator-installed certificate. The certificate
+            // names another host, so this node would regenerate it if it were stored as the node's own self-signed
+            // certificate.
             found = found == null ? install(files, Source.XMPP_SELF_SIGNED) : found;
         }
         if (found != null) {

@@ -76,7 +76,7 @@ final class RestoreProcedure {
                 .toList();
     }
 
-    /** Returns the member in the backup whose place this node takes. */
+    /** Returns the former cluster member in the backup that this node replaces. */
     private BackupManifest.Member former(Request request, BackupManifest contents) throws ConsoleException {
         String named = request.option(AS);
         List<BackupManifest.Member> members = contents.members();

@@ -106,7 +106,10 @@ final class RollbackProcedure {
         });
     }
 
-    /** Writes the differences repeatedly, until none remains or {@link #MAX_PASSES} passes are done. */
+    /**
+     * Makes the replicated tables match the backup. Other writers may change the tables meanwhile, so the comparison is
+     * repeated until no differences remain, up to {@link #MAX_PASSES} times.
+     */
     static void apply(
             Cluster cluster,
             BackupFile file,
@@ -132,8 +135,9 @@ final class RollbackProcedure {
             differences.restoreOccupiedRooms(tables);
         }
         if (!tracksDeletions) {
-            // A backup from an earlier release may contain rooms that refer to deleted accounts. Delete the migration
-            // marker, so that the cleanup of such references runs again.
+            // Make the one-time cleanup of references to deleted accounts run again, by deleting the marker that
+            // records its completion. The backup comes from an earlier release, so its rooms may contain such
+            // references.
             Await.done(
                     tables.commit(Change.of()
                             .delete(DeletedAccountTombstones.MIGRATIONS, DeletedAccountTombstones.TRACKED)

@@ -161,8 +161,8 @@ record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked
         if (lacksQuorum()) {
             text.append("This node cannot reach a majority of its cluster and refuses logins.");
             if (status.notice() != null) {
-                // Omit the general advice, because the report goes on to print status.notice(), which gives the
-                // specific cause and remedy.
+                // Omit the general recovery advice. The report prints status.notice() later, which gives the specific
+                // cause and remedy.
                 text.append('\n');
                 return;
             }

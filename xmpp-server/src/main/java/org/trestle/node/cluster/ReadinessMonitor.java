@@ -34,7 +34,10 @@ public final class ReadinessMonitor implements Capability {
     private final Timers timers;
     private @Nullable Subscription subscription;
 
-    /** Accessed only on the thread of {@link LocalNodeSettingsManager}. */
+    /**
+     * Whether this node was last logged as accepting logins. Accessed only on the thread of
+     * {@link LocalNodeSettingsManager}.
+     */
     private boolean ready;
 
     public ReadinessMonitor(

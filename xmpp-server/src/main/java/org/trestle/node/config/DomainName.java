@@ -24,8 +24,8 @@ public final class DomainName {
     /**
      * Returns the canonical form of the domain, which is used to compare it with stream headers and certificates.
      *
-     * @throws IllegalArgumentException with a message that callers append to their own statement that the text is not a
-     *     domain
+     * @throws IllegalArgumentException if the text is not a domain. The exception's message is only a suffix, which the
+     *     caller appends to its own error message.
      */
     public static String of(String text) {
         Jid jid;

@@ -123,7 +123,7 @@ final class HoconFile {
         }
     }
 
-    /** Reads included files like the main file. */
+    /** Handles HOCON include statements, so that included files are read in the same way as the main file. */
     private final class Includer implements ConfigIncluder, ConfigIncluderFile {
         private final Path from;
         private final int depth;

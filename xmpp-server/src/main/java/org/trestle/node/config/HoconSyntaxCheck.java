@@ -46,9 +46,10 @@ final class HoconSyntaxCheck {
     private int depth;
 
     /**
-     * The position of the opening brace that most likely lacks its closing brace, or -1. It is the first one whose
-     * matching closing brace is indented less than the opening line, which suggests that the closing brace was meant
-     * for an outer section.
+     * The position of the opening brace that most likely lacks its closing brace, or -1 if there is none.
+     *
+     * <p>Indentation is used to find it. A closing brace that is indented less than the line of its opening brace was
+     * probably meant for an outer section. The first such opening brace is recorded.
      */
     private int misalignedBrace = -1;
 
@@ -166,8 +167,8 @@ final class HoconSyntaxCheck {
      */
     private void value(int option, int list) throws SyntaxError {
         int start = at;
-        // HOCON concatenates only parts of the same kind (strings, lists or sections). This records the position at
-        // which kinds are mixed.
+        // A value may consist of several parts, but HOCON requires them to be of one kind (strings, lists or sections).
+        // Track the kind, and the position at which a different kind appears.
         char kind = END;
         int mixedAt = -1;
         if (++depth > MAX_DEPTH) {

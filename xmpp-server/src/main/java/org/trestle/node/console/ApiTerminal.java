@@ -65,7 +65,10 @@ final class ApiTerminal implements Terminal {
         }
     }
 
-    /** Records the secret for an option; a null value means that the request omitted it. */
+    /**
+     * Stores the secret that the API request supplied for a command option. {@code value} is null if the request
+     * omitted it.
+     */
     void secret(String option, String field, @Nullable String value) {
         secrets.put(option, new Secret(field, value));
     }

@@ -12,7 +12,7 @@ public record CheckResult(boolean success, String message) {
      */
     public static final String OPTION = "--check";
 
-    /** The exit code with {@link #OPTION} when the node is not serving. */
+    /** The exit code of a status command that is run with {@code --check} while the node is not serving clients. */
     public static final int EXIT_NOT_SERVING = 2;
 
     private static final OutputFields<CheckResult> CHECK_FIELDS = OutputFields.<CheckResult>of()

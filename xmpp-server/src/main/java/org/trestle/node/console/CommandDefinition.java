@@ -51,7 +51,10 @@ public record CommandDefinition<T, R>(
         return change(words, usage, summary, Confirmation.FIELDS, handler);
     }
 
-    /** Returns commands that run on {@code target}, in the order of the definitions. */
+    /**
+     * Binds each definition to {@code target}, the object that executes it, and returns the runnable commands in the
+     * same order.
+     */
     public static <T> List<ConsoleCommand<?>> bind(List<CommandDefinition<T, ?>> definitions, T target) {
         return definitions.stream()
                 .<ConsoleCommand<?>>map(definition -> definition.boundTo(target))

@@ -6,10 +6,10 @@ import java.util.stream.Collectors;
 import org.trestle.turn.journal.TerminalEscaper;
 
 /**
- * The result of one diagnostic check. The constructors create a problem, {@link #verified} records evidence that
- * something works, and {@link #notVerified} records a check that reached no conclusion.
+ * The result of one diagnostic check. Use a constructor for a problem, {@link #verified} for evidence that something
+ * works, and {@link #notVerified} for a check that reached no conclusion.
  *
- * @param layer the layer of the check; a problem in a lower layer explains problems in higher ones
+ * @param layer the layer of the system that was checked; a problem in a lower layer explains problems in higher ones
  * @param functions the server functions, such as logins, that the outcome applies to. A problem that affects no
  *     function is only a warning.
  * @param description the description, with evidence
@@ -27,20 +27,20 @@ public record Finding(
 
     /** The layers of the system to which a diagnostic check can belong, from lowest to highest. */
     public enum Layer {
-        /** The host: its disk, clock, files and ports. */
+        /** Findings about the host: its disk, clock, files and ports. */
         MACHINE,
         CLUSTER,
-        /** A service that is disabled or not configured. */
+        /** Findings about a service that is disabled or not configured. */
         SERVICE,
         CERTIFICATE,
         NAMES,
-        /** Secrets and credentials. */
+        /** Findings about secrets and credentials. */
         LOGIN,
-        /** The network path between the endpoints. */
+        /** Findings about the network path between the endpoints. */
         NETWORK,
         /**
-         * Whether clients trust a certificate that is otherwise valid. This is the last layer, because users can choose
-         * to accept an untrusted certificate.
+         * Findings about whether clients trust a certificate that is otherwise valid. They are listed last, because
+         * users can choose to accept an untrusted certificate.
          */
         TRUST
     }
@@ -129,7 +129,7 @@ public record Finding(
         return isProblem() ? functions : Set.of();
     }
 
-    /** Returns the JSON names of the functions that fail. */
+    /** Returns the JSON names of the server functions, such as logins, that fail because of this finding. */
     public List<String> stopped() {
         return stops().stream().sorted().map(DiagnosedFunction::jsonName).toList();
     }

@@ -102,7 +102,10 @@ public final class OutputFields<T> implements OutputSchema<T> {
         return new OutputFields<>(more, formatter, exit);
     }
 
-    /** Replaces the labelled lines with custom text, in which every line must end with a newline. */
+    /**
+     * Returns a copy whose text output is produced by {@code text} instead of one labelled line per field. Every line
+     * of that output must end with a newline.
+     */
     public OutputFields<T> withText(Function<T, String> text) {
         return new OutputFields<>(fields, text, exit);
     }
@@ -113,8 +116,8 @@ public final class OutputFields<T> implements OutputSchema<T> {
     }
 
     /**
-     * Describes a list under one JSON name. In text, each element follows a line of asterisks, and an empty list prints
-     * {@code none}.
+     * Returns the output format for a list of multi-line elements. In JSON, the list is the field {@code name}. In
+     * text, each element is preceded by a line of asterisks, and an empty list prints the message {@code none}.
      */
     public static <T> OutputFields<List<T>> blocks(String name, OutputFields<T> each, String none) {
         return OutputFields.<List<T>>of()
@@ -125,7 +128,8 @@ public final class OutputFields<T> implements OutputSchema<T> {
     }
 
     /**
-     * Describes a list under one JSON name. In text, each element is one line, and an empty list prints {@code none}.
+     * Returns the output format for a list of one-line elements. In JSON, the list is the field {@code name}. In text,
+     * each element is one line, and an empty list prints the message {@code none}.
      */
     public static <T> OutputFields<List<T>> lines(
             String name, OutputSchema<? super T> each, Function<T, String> line, String none) {

@@ -44,7 +44,7 @@ public interface OutputSchema<V> {
         };
     }
 
-    /** Returns the schema of a list whose elements share one line of text. */
+    /** Returns the schema of a list whose text output has all elements on one line. */
     static <V> OutputSchema<Collection<? extends V>> list(OutputSchema<V> each) {
         return new ArraySchema<>(each) {
             @Override

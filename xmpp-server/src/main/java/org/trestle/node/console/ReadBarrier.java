@@ -40,8 +40,8 @@ public final class ReadBarrier {
                 .flatMap(peer -> Stream.ofNullable(peer.lastHeard()))
                 .sorted()
                 .toList();
-        // A majority consists of this node and the peers that it heard from most recently. The oldest contact among
-        // those peers is therefore the last contact with a majority.
+        // Sorted by recency, the first "others" peers form a majority together with this node. The contact time of the
+        // last of them is therefore the last time at which this node was in contact with a majority.
         int others = status.peers().size() / 2;
         return others == 0 || lastContacts.size() < others
                 ? ""

@@ -14,7 +14,7 @@ final class SuggestedCommands {
     private static final Pattern SUGGESTED = Pattern.compile("(?<=\"|: )([a-z]+) ([a-z-]+)");
 
     /**
-     * The first words of the commands that never have an executable of their own, and so always need the prefix
+     * The command groups that are never installed as executables of their own. In a shell, they always need the prefix
      * {@code trestle}.
      */
     private static final List<String> WITHOUT_PROGRAM = List.of("node", "edge", "space", "call", "bridge");

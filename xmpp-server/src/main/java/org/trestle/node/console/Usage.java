@@ -108,7 +108,10 @@ public record Usage(String text, List<Parameter> arguments, List<Parameter> opti
         return new Usage(text, List.copyOf(arguments), List.copyOf(options));
     }
 
-    /** Returns the first required argument that is missing if {@code given} arguments are present, or null. */
+    /**
+     * Returns the name of the first missing required argument when only {@code given} arguments were supplied, or null
+     * if none is missing.
+     */
     @Nullable
     public String missing(int given) {
         if (given >= arguments.size() || !arguments.get(given).required()) {

@@ -38,7 +38,7 @@ public final class ClusterTopologySource {
         this.relays = relays;
     }
 
-    /** Returns the current properties, or null while no domain is configured. */
+    /** Returns the cluster's current domains, nodes and ports, or null while no domain is configured. */
     @Nullable
     ClusterTopology now() {
         String primary = settings.domain();

@@ -83,7 +83,7 @@ public final class DnsCheck {
                         }));
     }
 
-    /** Checks the records through this node's resolvers. */
+    /** Checks the cluster's DNS records through this node's resolvers. */
     public CompletionStage<List<Finding>> checkLocally() {
         try {
             return CompletableFuture.supplyAsync(topologySource::now, executor)

@@ -53,7 +53,7 @@ final class DnsLinter {
     }
 
     /**
-     * Returns the problems that a survey reveals.
+     * Returns the DNS configuration problems that the resolvers' replies in {@code survey} reveal.
      *
      * @param lines the records that should be published
      * @param nodes the addresses of each node
@@ -109,9 +109,10 @@ final class DnsLinter {
     }
 
     /**
-     * Reports the nodes that no SRV record points to, because clients cannot fail over to them. A faulty SRV target,
-     * which has already been reported, was probably meant to be one of these nodes. To avoid a duplicate, the finding
-     * is added only if there are more unlisted nodes than faulty targets.
+     * Reports the nodes that no SRV record points to, because clients cannot fail over to them.
+     *
+     * <p>Nothing is reported if there are at least as many faulty SRV targets as unlisted nodes. Those targets have
+     * their own findings, and were probably meant to name these nodes.
      */
     private void unlistedNodes(SrvService wanted, Collection<SRVRecord> records) {
         Set<InetAddress> named = new HashSet<>();
@@ -198,8 +199,8 @@ final class DnsLinter {
         String ttl = reply.seconds() == 0
                 ? ""
                 : ", and may be cached for " + DurationText.format(Duration.ofSeconds(reply.seconds()));
-        // Without an SRV record, clients fall back to the domain's own address (RFC 6120 section 3.2.2); call bridges
-        // do not.
+        // Check whether the domain's own address belongs to a node. Clients fall back to that address if there is no
+        // SRV record (RFC 6120 section 3.2.2), but call bridges do not.
         Set<InetAddress> itself = survey.addresses(DnsReply.name(wanted.domain()));
         String peers = wanted.purpose() == null ? "other servers" : "clients";
         boolean isFound = wanted.purpose() != DiagnosedFunction.BRIDGES
@@ -220,7 +221,10 @@ final class DnsLinter {
                 publish(wanted));
     }
 
-    /** Returns whether another SRV service of the same domain leads the same clients to this cluster (XEP-0368). */
+    /**
+     * Returns whether clients can find this cluster despite a missing SRV service, because the same domain has a
+     * correct record for an alternative service, such as direct TLS (XEP-0368).
+     */
     private boolean hasOtherRecord(SrvService missing) {
         return survey.services().entrySet().stream()
                 .filter(other -> other.getKey().purpose() == missing.purpose()
@@ -230,7 +234,9 @@ final class DnsLinter {
                         .anyMatch(record -> isCorrect(other.getKey(), record)));
     }
 
-    /** Returns a remedy that contains the records in a form that can be copied. */
+    /**
+     * Returns advice that lists the DNS records to publish for this SRV service, ready to be copied into a zone file.
+     */
     private String publish(SrvService wanted) {
         return "publish:\n"
                 + lines.stream()

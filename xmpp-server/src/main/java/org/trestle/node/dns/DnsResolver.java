@@ -127,7 +127,7 @@ public final class DnsResolver {
         return servers;
     }
 
-    /** Returns the node's local records for this name. */
+    /** Returns the records of this name and type that the operator has configured locally on this node. */
     List<Record> localRecords(Name name, int type) {
         return state.get().records().stream()
                 .map(ZoneRecordFormat::parseStored)

@@ -29,10 +29,10 @@ final class DrainTargets implements RedirectTargets {
     private volatile RedirectTargetSelector nodes = new RedirectTargetSelector(List.of(), 0);
 
     /**
-     * Creates the tracker, and answers the same RPC from other nodes.
+     * Creates the tracker, and registers the RPC handler through which other nodes ask for this node's ports.
      *
      * @param componentPort this node's component port, which is also assumed for older nodes that do not report theirs
-     * @param sharedPort this node's shared port; 0 if it has none
+     * @param sharedPort this node's port shared by HTTPS, XMPP and TURN; 0 if it has none
      * @param acceptsClients whether this node accepts clients
      */
     DrainTargets(
@@ -54,7 +54,7 @@ final class DrainTargets implements RedirectTargets {
                         : List.of());
     }
 
-    /** Queries the other nodes again. */
+    /** Asks the other nodes whether they accept clients and on which ports, and updates the redirect targets. */
     CompletionStage<Void> refresh() {
         return clusterQuery.query(RPC_SUBJECT).thenAccept(this::update);
     }

@@ -37,7 +37,7 @@ public final class NodeDrain {
     private static final Duration POLL_INTERVAL = Duration.ofMillis(50);
 
     /**
-     * The time that a restarted node is allowed for removing its stale entry from the replicated table of draining
+     * How long to wait for another node that has just restarted to remove itself from the replicated table of draining
      * nodes.
      */
     private static final Duration MARK_CLEAR_TIME = Duration.ofSeconds(3);
@@ -72,8 +72,8 @@ public final class NodeDrain {
     }
 
     /**
-     * Updates this node's entry in the replicated table of draining nodes whenever the node starts serving. This also
-     * removes a stale entry from before a restart.
+     * Registers a listener that runs whenever this node starts serving clients. The listener writes the node's current
+     * drain status to the replicated table of draining nodes, which also removes a stale entry from before a restart.
      */
     void watchServingState() {
         serving = dependencies.cluster().onServing(serves -> {
@@ -110,8 +110,8 @@ public final class NodeDrain {
         Cluster cluster = dependencies.cluster();
         ClusterStatus status = cluster.status();
         if (!on && !force && status.voters() > 1 && reasonToRefuse(status) != null) {
-            // Wait briefly before refusing the drain. In a rolling restart, the previous node may already be running
-            // but not have rejoined yet.
+            // The drain is unsafe at the moment, but wait briefly before refusing it. In a rolling restart, the node
+            // that was restarted last may be running again and about to rejoin the cluster.
             Duration timeout = wait.compareTo(REJOIN_TIMEOUT) < 0 ? wait : REJOIN_TIMEOUT;
             if (!drainingPeers(status).isEmpty() && timeout.compareTo(MARK_CLEAR_TIME) < 0) {
                 timeout = MARK_CLEAR_TIME;

@@ -9,12 +9,13 @@ import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.xmpp.server.RedirectTargets;
 
 /**
- * Selects the addresses of other nodes to which a client or component may be redirected. Clients are redirected only to
- * the nodes' public names. Behind NAT or in Kubernetes, a client's source address does not show whether it could reach
- * a node's internal address.
+ * Selects the addresses of other nodes to which a client or component may be redirected.
+ *
+ * <p>Clients are redirected only to the nodes' public names, never to internal addresses. Behind NAT or in Kubernetes,
+ * a client may appear to be internal although it cannot reach those addresses.
  *
  * @param nodes the other nodes that accept connections
- * @param sharedPort this node's shared port; 0 if it has none
+ * @param sharedPort this node's port shared by HTTPS, XMPP and TURN; 0 if it has none
  */
 record RedirectTargetSelector(List<Target> nodes, int sharedPort) implements RedirectTargets {
 

@@ -12,9 +12,9 @@ import org.trestle.xmpp.federation.Federation;
 import org.trestle.xmpp.federation.stream.FederationTls;
 
 /**
- * Serves the other XMPP servers that an edge forwards to this node.
+ * Serves the server-to-server connections that an edge proxy forwards to this node.
  *
- * @param federation supplies the node's service, or null while XMPP is not running
+ * @param federation supplies this node's federation service, or null while XMPP is not running
  */
 public record FederationPortService(FederationTls contexts, Supplier<@Nullable Federation> federation)
         implements PortService {

@@ -131,7 +131,7 @@ final class FederationStatusCollector {
         return rows;
     }
 
-    /** Asks all nodes. Blocks for a few seconds if one does not answer. */
+    /** Queries the federation status of all nodes. Blocks for a few seconds if a node does not answer. */
     Report query() throws ConsoleException {
         ClusterQuery.Replies replies = Await.done(query.query(SUBJECT), TIMEOUT);
         Report report = new Report(new ArrayList<>(), new ArrayList<>(), new ArrayList<>(), replies.unresponsive());

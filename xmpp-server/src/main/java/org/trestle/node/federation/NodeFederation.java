@@ -58,7 +58,7 @@ public final class NodeFederation implements FederationNetwork, AutoCloseable {
         this.edges = edges;
     }
 
-    /** Returns the settings for an XMPP server that listens on these addresses. */
+    /** Returns the federation settings for this node's XMPP server, which listens on the given addresses. */
     public FederationSettings settings(ListenAddresses listening, BufferBudgets buffers) {
         return new FederationSettings(
                 listening.addresses().stream()

@@ -180,8 +180,9 @@ public final class JitsiCommands implements Capability {
     }
 
     /**
-     * Returns the MUC domains whose settings the Jitsi Meet setup changes: the two that it enables, and the default
-     * {@code conference.} subdomains, which it disables if they are unused.
+     * Returns the MUC domains whose settings are changed by the Jitsi Meet setup. The setup enables the domains for
+     * conference rooms and for Jitsi's internal (brewery) rooms. It disables the default {@code conference.} subdomains
+     * if they are unused.
      */
     private static Set<String> roomsOf(JitsiInstallation installation) {
         return new TreeSet<>(List.of(

@@ -36,9 +36,10 @@ record JitsiReport(
     private static final String COLIBRI = "http://jitsi.org/protocol/colibri";
 
     /**
-     * A videobridge, as described by its presence.
+     * A Jitsi videobridge, as described by its MUC presence.
      *
-     * @param state one word that determines how Jicofo uses the bridge
+     * @param state {@code ready}, {@code draining}, {@code ending}, {@code unhealthy} or {@code silent}; it determines
+     *     how Jicofo uses the videobridge
      */
     record Bridge(
             String name,

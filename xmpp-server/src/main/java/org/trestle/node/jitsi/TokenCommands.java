@@ -112,8 +112,8 @@ final class TokenCommands {
     }
 
     /**
-     * Encodes the token signing keys for storage. While any node runs an earlier release, only a single RSA key in PEM
-     * format is accepted. With any other keys, such a node would refuse every token.
+     * Encodes the token signing keys for storage. While any node runs an earlier release, this fails unless the keys
+     * are a single RSA key in PEM format. Earlier releases support nothing else, and would refuse every token.
      */
     private String encode(SigningKeys keys) throws KeyFormatException, ConsoleException {
         String encoded = keys.encode();

@@ -88,7 +88,8 @@ public final class LdapService implements ExternalPasswordVerifier, AlarmTracker
             return;
         }
         timers.after(SYNC_INTERVAL, this::start);
-        // A removed worker needs no shutdown, because its idle threads end by themselves.
+        // Remove the workers of domains that no longer use LDAP. They need no shutdown, because their idle threads end
+        // by themselves.
         workers.keySet().removeIf(domain -> !links.hasSource(domain));
         store.list().forEach(settings -> worker(settings.domain()).scheduleRun());
     }
@@ -103,8 +104,8 @@ public final class LdapService implements ExternalPasswordVerifier, AlarmTracker
     }
 
     /**
-     * Returns an object that accesses an LDAP directory with the given settings, so that they can be tested before they
-     * are stored.
+     * Returns an {@link LdapDomain} that uses the given settings, so that the settings can be tested before they are
+     * stored.
      */
     LdapDomain trial(LdapSettings settings) throws LdapFailure {
         return new LdapDomain(settings, cluster, accounts, vcards, timers);

@@ -58,7 +58,10 @@ final class ProfileSync {
         this.domain = domain;
     }
 
-    /** Updates vCards until the deadline. Returns the number of users that are left for the next run. */
+    /**
+     * Updates the users' vCards from the LDAP directory until {@code timeIsUp} returns true. Returns the number of
+     * users who remain to be updated in the next run.
+     */
     int run(LdapSession session, List<LdapUser> users, BooleanSupplier timeIsUp, List<String> problems)
             throws LdapFailure {
         upToDate.retainAll(new HashSet<>(users));

@@ -25,10 +25,7 @@ final class SharedRosterSync {
     private final SharedRosterStore rosters;
     private final String domain;
 
-    /**
-     * The directory data from which the last synchronization computed the rosters. The next field holds the version of
-     * each roster that was verified against this data.
-     */
+    /** The display names and groups from which the last synchronization computed the rosters. */
     private List<Map<String, ?>> input = List.of();
 
     private final Map<String, Long> verified = new HashMap<>();
@@ -40,9 +37,10 @@ final class SharedRosterSync {
     }
 
     /**
-     * Updates rosters until the deadline. Returns the number of accounts that are left for the next run.
+     * Updates the shared rosters until {@code timeIsUp} returns true. Returns the number of accounts that remain to be
+     * updated in the next run.
      *
-     * @param accounts the names of all linked accounts
+     * @param accounts the names of all accounts that are linked to LDAP entries
      * @param displayNames the display names of the users who may log in and have an account
      * @param groups the members of each group
      */

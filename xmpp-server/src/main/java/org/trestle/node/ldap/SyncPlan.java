@@ -16,9 +16,9 @@ import org.trestle.auth.ldap.LdapUserListing;
  */
 final class SyncPlan {
     /**
-     * The number of affected users at which a change needs the operator's confirmation. It applies to users whose entry
-     * ID has changed, and to users who have disappeared from the directory if they are more than half of the active
-     * accounts.
+     * The number of affected users at which a change requires the operator's confirmation. It applies to two kinds of
+     * change: LDAP entry IDs that have changed, and users who have disappeared from the directory. Disappeared users
+     * must also be more than half of the active accounts.
      */
     private static final int SUSPICIOUS_COUNT = 5;
 
@@ -32,19 +32,22 @@ final class SyncPlan {
 
     /** The confirmations that an operator can give for changes that a synchronization does not make automatically. */
     enum Approval {
-        /** Suspend the accounts of all users who have disappeared from the directory, regardless of their number. */
+        /**
+         * The operator confirms that the accounts of all users who have disappeared from the LDAP directory are to be
+         * suspended, however many there are.
+         */
         SUSPEND_MISSING,
         /**
-         * Directory entries whose IDs have changed still belong to the same people, so their accounts and data are
-         * kept.
+         * The operator confirms that the LDAP entries whose IDs have changed still belong to the same people. Their
+         * accounts and data are kept.
          */
         KEEP_DATA,
         /**
-         * Directory entries whose IDs have changed belong to different people, so the old accounts are deleted,
-         * regardless of their number.
+         * The operator confirms that the LDAP entries whose IDs have changed belong to different people. The old
+         * accounts are deleted, however many there are.
          */
         DELETE_DATA,
-        /** Link each local account to the directory entry with the same name. */
+        /** The operator confirms that each local account is to be linked to the LDAP entry with the same name. */
         ADOPT
     }
 
@@ -57,8 +60,8 @@ final class SyncPlan {
     final List<LdapUser> newcomers = new ArrayList<>();
 
     /**
-     * The directory users whose login name is still held by the account of a different LDAP entry. That account must be
-     * deleted before theirs is created.
+     * The LDAP users whose login name is in use by an account that is linked to a different LDAP entry. The old account
+     * must be deleted before the new one is created.
      */
     final List<LdapUser> successors = new ArrayList<>();
 
@@ -67,12 +70,12 @@ final class SyncPlan {
      */
     final List<LdapUser> active = new ArrayList<>();
 
-    /** The conditions that need an operator. */
+    /** The problems found during planning that need an operator's attention. */
     final List<String> problems = new ArrayList<>();
 
     /**
-     * The names of directory users for whom a local account of the same name exists, which the directory does not
-     * control.
+     * The names of the LDAP users who are hidden by a local account with the same name. Such an account is not linked
+     * to the directory.
      */
     final List<String> shadowed = new ArrayList<>();
 
@@ -83,13 +86,16 @@ final class SyncPlan {
     private boolean reliable;
 
     /**
-     * Whether the suspension of missing users was postponed, because so many are missing that the directory may be in
-     * the middle of a rebuild.
+     * Whether the suspension of users who are missing from the LDAP directory was postponed. This happens when so many
+     * are missing that the directory may be in the middle of a rebuild.
      */
     private boolean missingHeld;
 
     /**
-     * @param linked the accounts that are linked to LDAP entries, by name, as they were before the directory was read
+     * Plans the changes that make the accounts match the directory listing.
+     *
+     * @param linked the accounts that are linked to LDAP entries, by name. They must have been read before the
+     *     directory.
      */
     SyncPlan(
             String domain,
@@ -121,8 +127,8 @@ final class SyncPlan {
     }
 
     /**
-     * Returns whether {@link #active} is known to list all users who may log in. Only then may other users be removed
-     * from shared rosters.
+     * Returns whether {@link #active} is known to be the complete list of users who may log in. Users who are absent
+     * from that list may be removed from shared rosters only if it is complete.
      */
     boolean isReliable() {
         return reliable;
@@ -146,8 +152,8 @@ final class SyncPlan {
                 update(account, user);
             }
         } else if (user.entryId().isEmpty() || entries.size() > 1 || !user.mayLogIn()) {
-            // The name now belongs to a different entry, which cannot log in. Treat the old user as missing, and keep
-            // the account's data until the new entry can use the name.
+            // The login name now belongs to a different LDAP entry, which cannot log in. Treat the account's previous
+            // user as missing from the directory. The account's data is kept until the new entry is able to log in.
             markMissing(account);
         } else {
             successors.add(user);
@@ -173,8 +179,8 @@ final class SyncPlan {
             String name, List<LdapUser> entries, ExternalAccountStore.@Nullable AccountState account) {
         LdapUser user = entries.get(0);
         if (entries.stream().noneMatch(LdapUser::mayLogIn) || (account != null && account.link() != null)) {
-            // Skip a user who may not log in. Also skip an account that a login has created and linked while the
-            // directory was being read.
+            // Skip a user who may not log in. Also skip a user whose account is already linked, which happens if the
+            // user's first login occurred while the directory was being read.
             return;
         }
         if (entries.size() > 1 || user.entryId().isEmpty()) {

@@ -13,10 +13,12 @@ import java.util.Map;
 public final class OptionReference {
     private OptionReference() {}
 
-    /** A part of the reference. */
+    /** One entry of the option reference: a section heading or a group of options. */
     public sealed interface Item permits Section, Group {}
 
-    /** Introduces the options whose names start with {@code name}. */
+    /**
+     * A section heading in the option reference. The section contains the options whose names start with {@code name}.
+     */
     public record Section(String name, String description) implements Item {}
 
     /** Consecutive options that share one description. */

@@ -48,8 +48,9 @@ final class ArchiveImport {
     }
 
     /**
-     * Returns the operation that stores a message in an account's personal archive. The account's old stanza ID element
-     * is removed, because the archive adds one whenever the message is read.
+     * Returns the operation that stores a message in an account's personal archive. Any stanza-id element that the old
+     * server added for this account is removed, because this server's archive adds its own whenever the message is
+     * read.
      */
     static StoreOperation.Import personal(BareJid account, String id, Instant time, Element element) {
         List<ElementContent> content = new ArrayList<>(element.content());

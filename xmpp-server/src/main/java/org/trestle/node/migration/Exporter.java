@@ -109,7 +109,10 @@ final class Exporter {
                 .build();
     }
 
-    /** The format has no block list, but a default privacy list is equivalent (XEP-0191 5). */
+    /**
+     * Exports an account's block list as its default privacy list. XEP-0227 has no element for block lists, but the two
+     * are equivalent (XEP-0191 5).
+     */
     private void blockList(BareJid account) throws IOException {
         Element.Builder list = Element.of("list", PRIVACY).attribute("name", "blocked");
         int order = 0;

@@ -13,8 +13,9 @@ import org.trestle.store.Store;
 import org.trestle.xmpp.jid.BareJid;
 
 /**
- * Remembers which records of an account have been imported. A repeated import skips them, so it neither delivers an offline message
- * twice nor replaces what the user has changed since, such as the list of OMEMO devices. The ledger is deleted with the account.
+ * Remembers which records of an account have been imported, so that a repeated import can skip them. Otherwise it would
+ * deliver offline messages twice, and overwrite data that the user has changed since, such as the list of OMEMO
+ * devices. This information is deleted together with the account.
  */
 final class ImportedRecordTracker {
     private static final String KEY = "import-ledger";

@@ -4,7 +4,7 @@ package org.trestle.node.pki;
  * A current or upcoming problem with a certificate that this node presents.
  *
  * @param about the affected domain, name or file; empty for the node's own certificate
- * @param remedy the remedy
+ * @param remedy tells the operator what to do
  */
 public record CertificateProblem(Kind kind, String about, String message, String remedy) {
 

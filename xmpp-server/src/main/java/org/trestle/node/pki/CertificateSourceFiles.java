@@ -19,8 +19,8 @@ import org.trestle.node.shell.Utf8Input;
 record CertificateSourceFiles(List<PkiFile> files) {
 
     /**
-     * Returns the paths at which these files can be watched for renewals. Warns the operator if this node cannot read
-     * one of them.
+     * Returns the paths of the key and certificate files, so that the node can watch them for renewals. Warns the
+     * operator if this node cannot read one of them.
      */
     static List<String> sources(Request request, List<PkiFile> files) {
         List<String> sources = new ArrayList<>();
@@ -64,7 +64,7 @@ record CertificateSourceFiles(List<PkiFile> files) {
         return new CertificateSourceFiles(files);
     }
 
-    /** Builds the identity from the files. Error messages contain their full paths. */
+    /** Builds the server's key and certificate chain from these files. Error messages contain the files' full paths. */
     ServerIdentity identity(Instant now) throws PkiException {
         return IdentityFiles.read(files.get(0), files.get(1), files.size() > 2 ? files.get(2) : null, now);
     }

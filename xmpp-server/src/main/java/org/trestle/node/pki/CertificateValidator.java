@@ -39,7 +39,10 @@ public record CertificateValidator(
         return failure == null ? found : List.of("a trial handshake with it fails: " + failure);
     }
 
-    /** Fails if clients would reject {@code fresh} but accept the current certificate. */
+    /**
+     * Checks that a renewal does not replace a working certificate with a broken one. Fails if clients accept
+     * {@code present} but would reject {@code fresh}.
+     */
     public void checkRenewal(ServerIdentity present, ServerIdentity fresh, @Nullable String domain, Instant now)
             throws PkiException {
         if (present.equals(fresh)) {

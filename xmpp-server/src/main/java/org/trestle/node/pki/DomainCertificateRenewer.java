@@ -69,7 +69,8 @@ public final class DomainCertificateRenewer {
      * concurrently.
      */
     public void renew(LocalNodeSettings state) {
-        // Clear any earlier replication failure, because the loop below retries every renewal.
+        // Reset the failure status of the replication task. The loop below retries every renewal, so a failure that
+        // persists is reported again.
         replication.succeeded();
         List<CertificateProblem> found = new ArrayList<>();
         for (HostedDomain domain : settings.domains()) {
@@ -128,7 +129,7 @@ public final class DomainCertificateRenewer {
         });
     }
 
-    /** Returns the problems with newer certificates that cannot be used. Thread-safe. */
+    /** Returns a problem for each domain whose renewed certificate files cannot be used. Thread-safe. */
     public List<CertificateProblem> problems() {
         return problems;
     }

@@ -41,16 +41,16 @@ public final class IdentityLoader {
     }
 
     /**
-     * Returns the paths at which these files can be watched for renewals. Warns the operator if this node cannot read
-     * one of them.
+     * Returns the paths of the key and certificate files, so that the node can watch them for renewals. Warns the
+     * operator if this node cannot read one of them.
      */
     public static List<String> sources(Request request, LoadedIdentity found) {
         return CertificateSourceFiles.sources(request, found.files());
     }
 
     /**
-     * Reads the files named by the arguments from {@code first} on. Fails if clients would reject the certificate,
-     * unless the command is forced.
+     * Reads the key and certificate files that the command's arguments name, starting at the index {@code first}. Fails
+     * if clients would reject the certificate, unless {@code --force} is given.
      *
      * @param domain the domain that clients expect; null if there is no specific one
      */
@@ -90,8 +90,8 @@ public final class IdentityLoader {
             return IdentityFiles.read(
                     found.get(0), found.get(1), found.size() > 2 ? found.get(2) : null, Instant.now());
         } catch (PkiException unusable) {
-            // If the operator's key is encrypted, key() throws an error that says so. Prefer that error: it means that
-            // the node has no usable decrypted copy of this key.
+            // If the original key file is encrypted, the node has no usable decrypted copy of it. In that case key()
+            // throws an error that says so, which is more helpful than the one caught here.
             locked.key();
             throw unusable;
         }
@@ -129,7 +129,10 @@ public final class IdentityLoader {
                         + " <key> <crt>\" gives the domain one of its own"));
     }
 
-    /** Stores the files on the node, and records their source paths if the node can read them there. */
+    /**
+     * Copies the key and certificate files to the node's storage. Also records their original paths if the node can
+     * read the files there.
+     */
     public LocalNodeSettings.Certificate install(Request request, LoadedIdentity found) throws ConsoleException {
         List<PkiFile> installed = found.files();
         try {

@@ -10,7 +10,10 @@ import org.trestle.xmpp.jid.Jid;
 final class AccountRateLimiter {
     private static final int MAX_TRACKED_ACCOUNTS = 20_000;
 
-    /** Each limit is a burst size and the time after which one more stanza is allowed. */
+    /**
+     * The rate limits that apply to each account. Each is a token bucket, defined by its burst size and the interval at
+     * which one token is added.
+     */
     enum Limit {
         /**
          * The limit for all stanzas. Its burst size is large enough for the ICE candidates of a full call with several
@@ -55,7 +58,10 @@ final class AccountRateLimiter {
         return tryAcquire(sender, limit, 1);
     }
 
-    /** Counts a stanza as {@code weight} stanzas, unless the limit is exhausted. */
+    /**
+     * Takes {@code weight} tokens from the sender's token bucket for this limit. Returns false, and takes nothing, if
+     * the bucket is empty.
+     */
     boolean tryAcquire(Jid sender, Limit limit, int weight) {
         if (isExhausted(sender, limit)) {
             return false;

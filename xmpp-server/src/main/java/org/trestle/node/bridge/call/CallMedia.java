@@ -27,8 +27,9 @@ public interface CallMedia {
     default void left(CallParticipant participant) {}
 
     /**
-     * Handles an IQ request to the call's JID that is neither a ping nor moderation. It must be answered with
-     * {@link HostedCall#send} or {@link HostedCall#refuseInvalid}. After a failover a request can arrive twice with one ID.
+     * Handles an IQ request that is addressed to the call's JID, other than a ping or a moderation request. The
+     * implementation must answer with {@link HostedCall#send} or {@link HostedCall#refuseInvalid}. After a failover,
+     * the same request can arrive twice with the same ID.
      */
     default void request(HostedCall call, CallParticipant from, Iq request) {
         call.refuse(request, StanzaError.of(Condition.SERVICE_UNAVAILABLE));

@@ -82,9 +82,10 @@ public final class CallStanzaHandler {
     }
 
     /**
-     * Handles a stanza addressed to the bridge's own domain. The server sends a join request to every bridge when it
-     * does not know the call ID. This bridge hosts only calls that the server knows, so it answers
-     * {@code item-not-found}.
+     * Handles a stanza addressed to the bridge's own domain rather than to a call.
+     *
+     * <p>A join request arrives here if the XMPP server does not know the call ID and asks every bridge. The answer is
+     * always {@code item-not-found}, because this bridge hosts only calls that the server knows.
      */
     private void toBridge(Stanza stanza, Jid from) {
         if (!(stanza instanceof Iq iq) || !iq.isRequest()) {

@@ -35,7 +35,10 @@ public final class HostedCall {
     enum Departure {
         LEFT(null),
         REMOVED("307"),
-        /** The bridge has stopped hosting the call. The client asks the server whether it has moved or ended. */
+        /**
+         * The bridge has stopped hosting the call. The client then asks the XMPP server whether the call has moved to
+         * another bridge or has ended.
+         */
         CLOSED("332");
 
         private final @Nullable String status;
@@ -58,10 +61,7 @@ public final class HostedCall {
     private final Set<String> removedAccounts = new LinkedHashSet<>();
     private boolean locked;
 
-    /**
-     * Whether the cluster's list of this call's participants is out of date. The next field says whether an update is
-     * in flight.
-     */
+    /** Whether this call's participant list has to be reported to the cluster again. */
     boolean needsReport;
 
     boolean reporting;
@@ -206,8 +206,9 @@ public final class HostedCall {
             return;
         }
         for (CallParticipant recipient : participants.values()) {
-            // When the bridge stops hosting the call, tell each participant only about its own departure. Clients thus
-            // keep showing the other participants while the call moves to another bridge.
+            // Tell all participants about the departure, unless the bridge is closing the call. In that case tell only
+            // the departing participant, so that clients keep showing each other while the call moves to another
+            // bridge.
             if (recipient == participant || reason != Departure.CLOSED) {
                 Element status = status(recipient == participant, reason.status);
                 send(Presence.of(Presence.Type.UNAVAILABLE, occupantJid(participant), recipient.jid(), status));

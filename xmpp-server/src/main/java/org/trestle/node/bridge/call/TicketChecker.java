@@ -31,8 +31,10 @@ final class TicketChecker {
     }
 
     /**
-     * Updates the estimate of the nodes' time from a heartbeat response. Small backward steps are ignored, because they
-     * could make an expired, already forgotten ticket valid again.
+     * Updates the bridge's estimate of the current time on the cluster nodes, using the time in a heartbeat response.
+     *
+     * <p>A time that is only slightly earlier than the estimate is ignored. Used admission tickets are forgotten after
+     * they expire, so moving the clock back could make such a ticket valid again.
      */
     void serverTime(Instant time) {
         boolean jumped = time.isBefore(now().minus(AdmissionTicket.LIFETIME.dividedBy(2)));
@@ -40,8 +42,8 @@ final class TicketChecker {
             serverTime = time;
             serverTimeNanos = nanoTime.getAsLong();
         }
-        // Remember used tickets for one more lifetime after they expire, to allow for clock differences between the
-        // nodes.
+        // Forget a used admission ticket only after it has been expired for a full ticket lifetime. The margin allows
+        // for clock differences between the nodes.
         Instant forget = time.minus(AdmissionTicket.LIFETIME);
         used.values().removeIf(expiry -> expiry.isBefore(forget));
     }

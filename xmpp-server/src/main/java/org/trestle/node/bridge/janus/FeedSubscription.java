@@ -51,10 +51,7 @@ final class FeedSubscription {
     private final JanusParticipant owner;
     private final LayerSelector selector;
 
-    /**
-     * The SDP media ID (mid) of the video of each subscribed feed. The next map holds the simulcast layer that was
-     * requested from Janus for each video.
-     */
+    /** The SDP media ID (mid) of the video of each subscribed feed. */
     private final Map<String, String> videoMids = new HashMap<>();
 
     private final Map<String, Choice> choices = new HashMap<>();

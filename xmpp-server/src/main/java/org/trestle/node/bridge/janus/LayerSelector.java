@@ -8,10 +8,7 @@ import java.time.Duration;
  * quickly; afterwards the quality is raised slowly.
  */
 final class LayerSelector {
-    /**
-     * The greatest display height, in pixels, at which a video gets the lowest simulcast layer (180 lines). The next
-     * constant is the same limit for the middle layer (360 lines).
-     */
+    /** The greatest display height, in pixels, at which a video is forwarded in the lowest simulcast layer (180p). */
     private static final int MAX_LOW_PIXELS = 240;
 
     private static final int MAX_MEDIUM_PIXELS = 480;
@@ -19,10 +16,7 @@ final class LayerSelector {
     private static final int HIGH_LOSS_PERCENT = 8;
     private static final int LOW_LOSS_PERCENT = 2;
 
-    /**
-     * The minimum time between two quality reductions, so that each can take effect. The next constant is the time
-     * without packet loss before the quality is raised.
-     */
+    /** The minimum time between two reductions of the video quality, so that each has time to take effect. */
     private static final Duration DECREASE_INTERVAL = Duration.ofSeconds(3);
 
     private static final Duration INCREASE_INTERVAL = Duration.ofSeconds(15);

@@ -71,7 +71,10 @@ final class SdpSanitizer {
         return Map.entry(attribute, Pattern.compile(value));
     }
 
-    /** Returns the offer of a sending connection, which has one audio section and one video section. */
+    /**
+     * Validates and sanitizes the SDP offer with which a browser publishes its media. The offer must have one audio
+     * section and one video section.
+     */
     static String offer(String sdp) throws MalformedSdpException {
         List<String> lines = rebuild(sdp, MAX_OFFER_CHARS, true);
         require(
@@ -81,7 +84,10 @@ final class SdpSanitizer {
         return join(lines);
     }
 
-    /** Returns the answer of a receiving connection, which must have the sections of the offer. */
+    /**
+     * Validates and sanitizes the SDP answer with which a browser receives media. The answer must have the same media
+     * sections as {@code offer}.
+     */
     static String answer(String sdp, String offer) throws MalformedSdpException {
         List<String> lines = rebuild(sdp, MAX_ANSWER_CHARS, false);
         require(outline(lines).equals(outline(offer.lines().toList())), "its sections differ from those of the offer");
@@ -110,8 +116,8 @@ final class SdpSanitizer {
             if (line.startsWith("m=")) {
                 Matcher media = MEDIA.matcher(line);
                 require(media.matches(), "a section is not audio or video over DTLS-SRTP");
-                // Port 0 marks a rejected section only in an answer. Firefox also uses port 0 for bundled sections in
-                // an offer, so replace it there, or Janus would treat the section as rejected.
+                // Treat port 0 as a rejected media section only in an SDP answer. In an offer, Firefox uses port 0 for
+                // bundled sections. That port is replaced below, because Janus would treat the section as rejected.
                 boolean rejected = !isOffer && media.group(2).equals("0");
                 output.add("m=" + media.group(1) + (rejected ? " 0 " : " 9 ") + media.group(3));
                 output.add("c=IN IP4 0.0.0.0");
@@ -138,8 +144,9 @@ final class SdpSanitizer {
     }
 
     /**
-     * Returns a candidate (RFC 8839) without its extensions, or null if it is valid but Janus should not use it. Janus sends
-     * connectivity checks to this address, so names, multicast addresses and the ports of system services are left out.
+     * Validates an ICE candidate (RFC 8839), and returns it without its extensions. Returns null for a valid candidate
+     * that Janus should not use. Janus sends connectivity checks to each candidate's address, so host names, multicast
+     * addresses and the ports of system services are excluded.
      */
     static @Nullable String candidate(String text) throws MalformedSdpException {
         Matcher candidate = CANDIDATE.matcher(text);

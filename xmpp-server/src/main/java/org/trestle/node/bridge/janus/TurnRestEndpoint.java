@@ -27,8 +27,8 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Answers Janus's requests for TURN credentials on a loopback port. Janus names a connection by its random ID, so other local
- * processes cannot obtain credentials.
+ * Answers Janus's requests for TURN credentials on a loopback port. Each request must contain the random ID of a peer
+ * connection. Other local processes do not know these IDs, so they cannot obtain credentials.
  */
 final class TurnRestEndpoint extends ChannelInitializer<Channel> {
     private static final int MAX_CONNECTIONS = 256;

@@ -61,8 +61,10 @@ public final class FailoverLink implements BridgeClusterLink, NodeConnection.Eve
     private static final Duration REFUSED_DELAY = Duration.ofSeconds(2);
 
     /**
-     * @param nodes the component ports, in order of preference
-     * @param fingerprints see {@link NodeTrustManager}
+     * The settings for the call bridge's connections to the nodes.
+     *
+     * @param nodes the addresses of the nodes' component ports, in order of preference
+     * @param fingerprints the fingerprints of the trusted node certificates; see {@link NodeTrustManager}
      * @param resolver runs the name lookups and the TLS setup, which block
      */
     public record Settings(

@@ -66,7 +66,10 @@ public final class AlarmCollector {
         return now(silent -> {});
     }
 
-    /** Like {@link #now()}, but passes the nodes that did not respond to {@code onSilent} if there are any. */
+    /**
+     * Returns the alarms of all nodes, like {@link #now()}. If any nodes did not respond, their names are passed to
+     * {@code onSilent}.
+     */
     List<ReportedAlarm> now(Consumer<List<String>> onSilent) throws ConsoleException {
         ClusterQuery.Replies replies = Await.done(query.query(SUBJECT), QUERY_TIMEOUT);
         if (!replies.unresponsive().isEmpty()) {
@@ -112,8 +115,9 @@ public final class AlarmCollector {
     }
 
     /**
-     * Decodes an alarm that another node reported. An alarm with an empty {@link Alarm#about} concerns the reporting
-     * node itself, so the node's name is included in its ID to keep it distinct from the same alarm on other nodes.
+     * Decodes an alarm that another node reported. If the alarm names no affected item ({@link Alarm#about} is empty),
+     * it concerns the reporting node. Its ID is then derived from that node's name, so that it differs from the same
+     * alarm on other nodes.
      */
     private static ActiveAlarm active(String node, List<String> row) {
         String id = row.get(3).isEmpty()

@@ -20,8 +20,8 @@ public final class RelayAlarms implements AlarmTracker.Source {
     private static final Duration REFUSAL_WINDOW = Duration.ofMinutes(10);
 
     /**
-     * The causes of refused TURN requests that indicate a misconfigured client rather than an attack. They require a
-     * valid user name or key, which an attacker who guesses credentials does not know.
+     * The causes of refused TURN requests that indicate a misconfigured client rather than an attack. These refusals
+     * occur only if the client has a valid user name or key, which a guessing attacker is unlikely to have.
      */
     private static final Set<RelayRefusal> MISCONFIGURATION_CAUSES = EnumSet.of(
             RelayRefusal.WRONG_PASSWORD,

@@ -6,7 +6,7 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Raises alarms for services that clients are directed to but that are not running on this node. */
+/** Raises an alarm if XMPP is disabled on this node, or if its TURN relay is enabled but not running. */
 public final class ServiceAlarms implements AlarmTracker.Source {
     private final String node;
     private final BooleanSupplier xmpp;

@@ -32,8 +32,8 @@ final class UnknownBridgeAlarms {
     private static final int MAX_ALARMS = 5;
 
     /**
-     * Each component's total number of refused logins before its current series of attempts began. This baseline is
-     * subtracted from the current total, so that old refusals do not raise an alarm.
+     * For each component, the number of refused logins before its current series of attempts began. This number is
+     * subtracted from the component's total, so that old refusals do not raise an alarm.
      */
     private final Map<String, Long> before = new ConcurrentHashMap<>();
 

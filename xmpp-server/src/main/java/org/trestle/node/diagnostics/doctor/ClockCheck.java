@@ -23,9 +23,8 @@ public final class ClockCheck {
     private static final Duration MAX_OFFSET = Duration.ofSeconds(5);
 
     /**
-     * The clock offset above which a wrong clock is reported as a possible cause of media failures. It is one minute
-     * less than the lifetime of the TURN credentials that the relay probe uses, so a larger offset can make that probe
-     * fail.
+     * The clock offset above which a wrong clock is reported as a possible cause of media failures. With a larger
+     * offset, the TURN relay test can fail, because its credentials are valid for only one minute longer than this.
      */
     private static final Duration HARMFUL_OFFSET = Duration.ofMinutes(4);
 
@@ -49,8 +48,8 @@ public final class ClockCheck {
             Map<String, Duration> ahead = new LinkedHashMap<>();
             answers.rows().forEach((node, rows) -> {
                 Instant there = Instant.parse(rows.get(0).get(0));
-                // The other node read its clock at some time between "asked" and "answered", so only a reading outside
-                // that interval shows an offset.
+                // The other node read its clock between the times "asked" and "answered" on this node. Report an offset
+                // only if its reading lies outside that interval by more than MAX_OFFSET.
                 if (there.isBefore(asked.minus(MAX_OFFSET))) {
                     ahead.put(node, Duration.between(asked, there));
                 } else if (there.isAfter(answered.plus(MAX_OFFSET))) {

@@ -35,7 +35,7 @@ public record DoctorReport(List<Finding> checks, boolean strict) {
     /**
      * The diagnosis of one server function, such as logins.
      *
-     * @param because the check that decides the outcome; null if the function is not in use
+     * @param because the finding that determines the outcome; null if the function is not in use
      */
     private record Answer(
             DiagnosedFunction function,
@@ -95,10 +95,10 @@ public record DoctorReport(List<Finding> checks, boolean strict) {
     }
 
     /**
-     * Upgrades a finding to an outage if it explains an observed failure, that is, if its {@link Finding#mayStop}
-     * contains one of the server functions in {@code refused}. Otherwise returns the finding unchanged.
+     * Promotes a finding to an outage if it can explain why credentials are being refused. That is the case if its
+     * {@link Finding#mayStop} contains a server function in {@code refused}. Any other finding is returned unchanged.
      *
-     * @param refused the server functions that fail because credentials are refused
+     * @param refused the server functions, such as logins, that fail because credentials are refused
      */
     private static Finding explaining(Finding finding, Set<DiagnosedFunction> refused) {
         Set<DiagnosedFunction> explained =
@@ -150,8 +150,8 @@ public record DoctorReport(List<Finding> checks, boolean strict) {
     }
 
     /**
-     * Returns the check that the first line of the report shows: the root cause, or else the first check that is not
-     * verified.
+     * Returns the finding for the report's headline. This is the root cause of a failure, or, if nothing has failed,
+     * the first inconclusive check.
      */
     private Optional<Finding> leading() {
         return checks.stream()

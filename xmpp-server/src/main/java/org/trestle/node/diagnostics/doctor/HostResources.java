@@ -47,7 +47,10 @@ public record HostResources(Path data, long free, long open, long maxDescriptors
         return new HostResources(data, free(data), open, maxDescriptors);
     }
 
-    /** Reads only the disk space, for callers that run in a different process than the node. */
+    /**
+     * Measures only the free disk space. It is for callers outside the node's process, which cannot count the node's
+     * file descriptors.
+     */
     public static HostResources disk(Path data) {
         return new HostResources(data, free(data), -1, -1);
     }

@@ -6,10 +6,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records that a call bridge's active connection moved to another node, or was lost.
+ * A journal entry which records that a call bridge's active connection moved to another node, or was lost.
  *
- * @param change identifies the move on all nodes; it consists of the log indexes of the old and the new connection
- * @param to the new node, or null if no connection was left
+ * @param change an ID for this event that is the same on all nodes; it consists of the Raft log indexes at which the
+ *     old and the new connection were registered
+ * @param to the new node, or null if the call bridge has no connection left
  * @param outage how long the call bridge had no connection
  */
 record BridgeFailoverEntry(
@@ -32,7 +33,8 @@ record BridgeFailoverEntry(
     }
 
     /**
-     * Returns whether this entry records the reconnection of the call bridge whose disconnection {@code lost} records.
+     * Returns whether this entry is the reconnection that ended a call bridge's outage. {@code lost} is the entry for
+     * the start of that outage.
      */
     boolean follows(BridgeFailoverEntry lost) {
         return to != null && jid.equals(lost.jid) && change.startsWith(lost.change);

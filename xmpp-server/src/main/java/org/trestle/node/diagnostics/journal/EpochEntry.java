@@ -63,7 +63,8 @@ record EpochEntry(
         if (reason != other.reason) {
             return reason.compareTo(other.reason) < 0 ? this : other;
         }
-        // Prefer the later end time: it comes from the observer that was in contact with the node last.
+        // Prefer the entry with the later end time, because it comes from the node that was last in contact with the
+        // node that went down.
         return to.isAfter(other.to) ? this : other;
     }
 

@@ -89,8 +89,9 @@ public final class Journal implements AutoCloseable {
 
     void begin() {
         subscriptions.add(cluster.onServing(now -> {
-            // After joining a cluster, discard the old journal; the cluster's entries are fetched below. A node that
-            // has left its cluster, or is its last member, keeps its journal.
+            // Discard the local journal if this node has just joined a cluster, which is the case if it has peers and
+            // its ID is not in the journal. The cluster's entries are fetched below. A node that is alone keeps its
+            // journal.
             if (now && !store.knows(cluster.self()) && cluster.status().peers().size() > 1) {
                 store.clear();
             }

@@ -33,7 +33,7 @@ final class JournalRecorder implements ClusterListener, Directory.Listener {
      * The node that has, or last had, a call bridge's active connection.
      *
      * @param gone the time at which the call bridge lost its last connection, or null while it is connected
-     * @param lost whether the call bridge was disconnected because its node went down
+     * @param lost whether the call bridge was disconnected because that node went down
      */
     private record BridgeLocation(
             ComponentConnectionEntry connection,
@@ -66,8 +66,8 @@ final class JournalRecorder implements ClusterListener, Directory.Listener {
     public void nodeUp(NodeId node, String name, long epoch) {
         EpochEntry run = new EpochEntry(node.value(), name, epoch, timers.now(), null, null);
         if (node.equals(cluster.self())) {
-            // Keep this node's own entry for later. Events are recorded only while the node is serving, which it is not
-            // yet, so serving(true) records this entry.
+            // Save the entry for this node's own start, so that serving(true) can add it to the journal. It cannot be
+            // added now, because events are recorded only once the node is serving clients.
             own = run;
         }
         if (started && cluster.serving()) {
@@ -76,7 +76,8 @@ final class JournalRecorder implements ClusterListener, Directory.Listener {
     }
 
     /**
-     * Starts recording. Listener calls before this one only describe the initial state, and are not recorded as events.
+     * Starts recording events in the journal. The listener callbacks that arrive before this call only describe the
+     * cluster's initial state, so they are not recorded.
      */
     void begin() {
         started = true;

@@ -40,9 +40,9 @@ final class JournalReport {
             .with("events", OutputSchema.list(EVENT), TermSummary::events);
 
     /**
-     * The history of the cluster.
+     * The history of the cluster, as a list of Raft terms with their events.
      *
-     * @param leads whether there is a leader now
+     * @param leads whether the cluster currently has a leader
      * @param silent the nodes that did not respond
      */
     record History(List<TermSummary> chapters, boolean leads, List<String> silent) {}

@@ -13,8 +13,8 @@ import org.trestle.cluster.api.NodeId;
  */
 final class JournalStore {
     /**
-     * The maximum number of journal entries for leader terms, and separately for nodes' periods of service. With one
-     * election per minute, it is reached in about eight hours.
+     * The maximum number of journal entries for Raft terms. The same limit applies separately to the entries for the
+     * nodes' periods of service. With one election per minute, the journal covers about eight hours.
      */
     static final int MAX_ENTRIES = 500;
 
@@ -55,7 +55,7 @@ final class JournalStore {
         old.forEach(entry -> entries.remove(entry.key()));
     }
 
-    /** Returns whether the journal contains a period of service for this node ID. */
+    /** Returns whether the journal records that this node has ever been up. */
     boolean knows(NodeId node) {
         return all().stream()
                 .anyMatch(entry -> entry instanceof EpochEntry run && run.node().equals(node.value()));

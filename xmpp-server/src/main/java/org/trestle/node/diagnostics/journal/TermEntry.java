@@ -25,8 +25,9 @@ record TermEntry(
     static final String KIND = "term";
 
     /**
-     * If a node observes an election more than this long after another node did, it is assumed to have been partitioned
-     * or paused. The time without a leader that it reports is then ignored, because it measures that node's own outage.
+     * The delay after which a node's observation of an election counts as late, relative to another node's observation.
+     * A late observer was probably partitioned or paused. Its measurement of the time without a leader is ignored,
+     * because it reflects that node's own outage.
      */
     private static final Duration LATE_OBSERVATION = Duration.ofSeconds(1);
 
@@ -53,10 +54,12 @@ record TermEntry(
     }
 
     /**
-     * Returns whether {@code other} has the more accurate measurement of the time without a leader ({@link #gap}). If
-     * the two nodes observed the election more than {@link #LATE_OBSERVATION} apart, the earlier observation is
-     * preferred. Otherwise the longer measurement is preferred, because only the previous leader measures from the
-     * moment it stepped down.
+     * Returns whether {@code other} has a more accurate measurement of the time without a leader ({@link #gap}) than
+     * this entry.
+     *
+     * <p>If one node observed the election more than {@link #LATE_OBSERVATION} after the other, the earlier observation
+     * wins. Otherwise the longer measurement wins: the previous leader measures from the moment it stepped down,
+     * whereas other nodes notice the loss later.
      */
     private boolean better(TermEntry other) {
         if (gap == null || other.gap == null) {

@@ -41,7 +41,7 @@ enum TermOrEpochEndReason {
         };
     }
 
-    /** Returns the phrase that follows the node's name in a message. */
+    /** Returns this reason as a phrase for messages, where it is printed after the node's name. */
     String description() {
         return description;
     }
@@ -62,8 +62,8 @@ enum TermOrEpochEndReason {
     }
 
     /**
-     * Converts an identifier to the reason why a node went down. A reason that only a later version knows is read as
-     * {@link NodeDownReason#SILENT}.
+     * Returns the {@link NodeDownReason} for a stored identifier. An unknown identifier, which a later release may have
+     * written, yields {@link NodeDownReason#SILENT}.
      */
     static NodeDownReason ending(String id) {
         return Stream.of(values())

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Timeline {
     /**
-     * If a leader's node went down within this time of the end of its term, the two are treated as one event. The
-     * window also allows for clock differences between the nodes.
+     * The maximum time between a leader going down and the end of its term for the two to be reported as one event. It
+     * includes a margin for clock differences between the nodes.
      */
     private static final Duration SAME_EVENT_WINDOW = Duration.ofSeconds(5);
 
@@ -67,8 +67,8 @@ final class Timeline {
     }
 
     /**
-     * Merges consecutive epochs of a node into one period of service if no downtime was recorded between them. This
-     * happens when a node is briefly unreachable but is never declared lost. {@code all} must be ordered by epoch.
+     * Merges a node's consecutive epochs (periods of service) if no downtime was recorded between them. Such epochs
+     * occur when a node is briefly unreachable but is never declared lost. {@code all} must be ordered by epoch number.
      */
     private static List<EpochEntry> mergeEpochs(List<EpochEntry> all) {
         Map<String, EpochEntry> last = new HashMap<>();
@@ -93,7 +93,10 @@ final class Timeline {
         return entries.stream().filter(kind::isInstance).map(kind::cast);
     }
 
-    /** Returns the terms, the latest first, without those that ended before {@code since}. */
+    /**
+     * Returns summaries of at most {@code max} Raft terms, the latest first. Terms that ended before {@code since} are
+     * omitted.
+     */
     List<TermSummary> summaries(Instant since, int max) {
         List<Event> events = events();
         List<TermSummary> summaries = new ArrayList<>();
@@ -132,8 +135,7 @@ final class Timeline {
                 : next.stepDownReason() != null
                         ? next.stepDownReason()
                         : next.gap() == null ? null : TermOrEpochEndReason.LATE;
-        // Omit the loss of the leader's node from the term's events, because it is already reported as the reason why
-        // the term ended.
+        // If the term ended because its leader went down, do not also list that as one of the term's events.
         String name = term.name();
         Instant lost = run == null ? null : run.to();
         return new TermSummary(
@@ -148,10 +150,11 @@ final class Timeline {
     }
 
     /**
-     * Returns the leader's period of service that ended together with its term, or null if there is none.
+     * Finds out whether a term ended because its leader went down. If so, returns the journal entry for the leader's
+     * period of service; otherwise returns null.
      *
-     * @param any true if no node observed when the term ended; a period is then accepted if it ended at any time
-     *     between the start of the term and {@code end}
+     * @param any true if no node observed when the term ended. The leader may then have gone down at any time between
+     *     the start of the term and {@code end}.
      */
     private @Nullable EpochEntry last(TermEntry term, Instant end, boolean any) {
         EpochEntry last = null;

@@ -10,7 +10,10 @@ import org.trestle.cluster.api.Cluster;
 import org.trestle.cluster.api.ClusterStatus;
 import org.trestle.cluster.api.NodeRole;
 
-/** Publishes this node's view of the cluster. All values of one scrape come from the same status. */
+/**
+ * Publishes metrics about this node's view of the cluster. All values in one scrape come from the same snapshot of the
+ * cluster status.
+ */
 public final class ClusterMetrics implements MetricsScraper.Source {
     private final Cluster cluster;
     private final MeterRegistry registry;

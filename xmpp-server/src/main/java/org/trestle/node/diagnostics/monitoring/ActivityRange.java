@@ -7,11 +7,11 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The activity during a time range, in consecutive intervals of equal length. A long range has longer intervals, so that
- * there are never more than {@link #MAX_POINTS}.
+ * The activity during a time range, divided into intervals of equal length. Longer ranges use longer intervals, so that
+ * there are at most {@link #MAX_POINTS} of them.
  *
  * @param step the length of each interval, in units of {@link ActivityHistory#INTERVAL}
- * @param samples one sum per interval, the oldest first; they begin when the first node started, if that is later
+ * @param samples the total for each interval, the oldest first. Intervals before the first recorded sample are omitted.
  */
 record ActivityRange(long step, List<ActivitySample> samples) {
     static final int MAX_POINTS = 360;

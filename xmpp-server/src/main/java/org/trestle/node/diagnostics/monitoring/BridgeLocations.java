@@ -21,8 +21,8 @@ public record BridgeLocations(Cluster cluster, CallBridges callBridges, SharedSe
     record Location(String callBridge, String jid, List<String> nodes) {}
 
     /**
-     * Returns the nodes to which each call bridge is connected. A call bridge that is not connected is listed under the
-     * primary domain.
+     * Returns the nodes to which each call bridge is connected, with one entry per XMPP domain that it uses. Every call
+     * bridge has an entry for the primary domain, even if it is not connected.
      */
     List<Location> locations() {
         List<Location> locations = new ArrayList<>();

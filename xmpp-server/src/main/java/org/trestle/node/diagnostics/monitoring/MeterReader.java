@@ -30,8 +30,8 @@ public record MeterReader(MeterRegistry registry) {
     }
 
     /**
-     * Returns the activity counters' totals since the node started, labelled with the sampling interval number
-     * {@code slot}.
+     * Returns the totals of stanzas, logins, relayed bytes and refusals since the node started. {@code slot} is the
+     * number of the sampling interval to record in the result.
      */
     ActivitySample total(long slot) {
         return new ActivitySample(

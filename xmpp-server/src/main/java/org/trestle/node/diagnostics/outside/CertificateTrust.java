@@ -31,7 +31,10 @@ public final class CertificateTrust {
         return certificate.getSubjectX500Principal().equals(certificate.getIssuerX500Principal());
     }
 
-    /** Checks the chain that {@code host} presented for {@code name}. */
+    /**
+     * Checks whether a client that expects the DNS name {@code name} would accept this certificate chain. {@code host}
+     * and {@code port} identify the server that presented it.
+     */
     public OutsideCheck check(List<X509Certificate> chain, String name, String host, int port) {
         X509Certificate leaf = chain.get(0);
         String subject = "the certificate of " + host + " port " + port;
@@ -77,7 +80,10 @@ public final class CertificateTrust {
         }
     }
 
-    /** @param roots null for the trust store of this host */
+    /**
+     * Returns whether the certificate chain leads to one of {@code roots}, or to this host's trust store if
+     * {@code roots} is null.
+     */
     private static boolean isTrusted(List<X509Certificate> chain, @Nullable KeyStore roots)
             throws GeneralSecurityException {
         TrustManagerFactory factory = TrustManagerFactory.getInstance(TrustManagerFactory.getDefaultAlgorithm());

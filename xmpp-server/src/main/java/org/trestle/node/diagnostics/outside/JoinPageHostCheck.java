@@ -24,8 +24,8 @@ import org.trestle.turn.journal.TerminalEscaper;
  */
 public record JoinPageHostCheck(Set<String> identities, CertificateTrust trust, Duration timeout) {
     /**
-     * The URL path at which a node returns a token that identifies it. The path lies under the API of the web page for
-     * joining calls, so every proxy that forwards that page also forwards this path.
+     * The URL path at which a node returns a token that identifies it. It is located under {@code /api/join}, so that
+     * any reverse proxy that forwards the web page for joining calls forwards it too.
      */
     public static final String IDENTITY_PATH = "/api/join/identity";
 
@@ -34,8 +34,8 @@ public record JoinPageHostCheck(Set<String> identities, CertificateTrust trust, 
     private static final Pattern ORIGIN = Pattern.compile("https://([a-z0-9.-]+(:\\d{1,5})?)");
 
     /**
-     * Returns the host and optional port of the URL that is configured for guests, as a list of one element. The list
-     * is empty if the URL is null, or has an IPv6 address or a path.
+     * Extracts the host and optional port from the URL at which guests join calls. Returns a list of one element, or an
+     * empty list if the URL is null, contains an IPv6 address or has a path.
      */
     public static List<String> namesOf(@Nullable String url) {
         Matcher origin = ORIGIN.matcher(url == null ? "" : url.toLowerCase(Locale.ROOT));

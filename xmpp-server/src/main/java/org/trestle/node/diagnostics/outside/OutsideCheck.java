@@ -17,17 +17,17 @@ public record OutsideCheck(
 
     /** What a check tests. */
     public enum Subject {
-        /** DNS does not lead clients of a domain to any usable address. */
+        /** Checks whether DNS gives the clients of an XMPP domain any usable address. */
         DOMAIN,
-        /** One of the DNS records that clients use. */
+        /** Checks one of the DNS records that clients use. */
         DNS,
         CERTIFICATE,
-        /** A port for XMPP clients, up to the offer of SASL mechanisms. */
+        /** Checks a port for XMPP clients by connecting and proceeding until the server offers SASL mechanisms. */
         CLIENT_PORT,
-        /** A name at which guests open the join page. */
+        /** Checks a host name under which guests open the web page for joining calls. */
         JOIN_NAME,
         TURN_UDP,
-        /** TURN over TCP or TLS. */
+        /** Checks a TURN port over TCP or TLS. */
         TURN_TCP,
         RELAY_RANGE
     }
@@ -48,7 +48,10 @@ public record OutsideCheck(
         return List.of(subject.name(), host, Integer.toString(port), outcome.jsonName(), description, remedy);
     }
 
-    /** Decodes a row. The result is empty if only a later version knows the subject. */
+    /**
+     * Decodes a check result from its serialized form. Returns an empty result for an unknown {@link Subject}, which a
+     * later release may send.
+     */
     static Optional<OutsideCheck> of(List<String> row) {
         return Stream.of(Subject.values())
                 .filter(subject -> subject.name().equals(row.get(0)))

@@ -195,7 +195,10 @@ public final class OutsideProbe {
         }));
     }
 
-    /** Tests the relays that DNS publishes, or else the default TURN port of the XMPP servers. */
+    /**
+     * Tests the TURN relays in the domain's SRV records. If there are none, tests the default TURN port at the
+     * addresses of the XMPP servers.
+     */
     private List<OutsideCheck> publishedRelays(String domain) {
         Set<InetSocketAddress> relays = new LinkedHashSet<>();
         srv("_turn._udp." + SubjectAltNames.ascii(domain))
@@ -253,7 +256,10 @@ public final class OutsideProbe {
         return checks;
     }
 
-    /** Browsers connect to the name that the relay advertises for TLS, and require a certificate for it. */
+    /**
+     * Checks a TURN relay's TLS host name as a browser would: the name must resolve to the relay, and the relay's
+     * certificate must be valid for it.
+     */
     private List<OutsideCheck> relayCertificate(ProbeTicket.RelayEndpoints relay, InetSocketAddress target) {
         String name = relay.tlsHost();
         if (!addresses(name).contains(target.getAddress())) {

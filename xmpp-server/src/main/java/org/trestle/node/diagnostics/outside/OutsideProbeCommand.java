@@ -41,10 +41,11 @@ public final class OutsideProbeCommand {
     /**
      * The outcome of one run of the probe.
      *
-     * @param submitted whether a node has accepted the report
-     * @param note tells the operator whether the report was submitted; empty if the probe was given only a domain and
-     *     no ticket from the cluster
-     * @param command the command that submits the report by hand; null if that is unnecessary or useless
+     * @param submitted whether a node has accepted the probe's report
+     * @param note tells the operator whether the report was submitted; empty if the probe ran without a
+     *     {@link ProbeTicket} from the cluster
+     * @param command the command with which the operator can submit the report manually; null if there is no reason to
+     *     do so
      */
     private record Run(
             OutsideReport report,
@@ -84,8 +85,8 @@ public final class OutsideProbeCommand {
     }
 
     /**
-     * Returns a definition of this command that only serves a node's help output. Running it on a node fails, because
-     * the probe must run outside the firewall.
+     * Returns a placeholder definition, so that this command appears in a node's help output. Running it on a node
+     * fails, because the probe must run outside the firewall.
      */
     public static <T> CommandDefinition<T, ?> definition() {
         return CommandDefinition.readOnly(WORDS, USAGE, SUMMARY, FIELDS, (node, request) -> {

@@ -11,11 +11,12 @@ import org.trestle.turn.policy.IpNetwork;
 import org.trestle.turn.probe.ProbeLogin;
 
 /**
- * Tells the outside probe what to test, and authorizes it to create TURN allocations and to submit its report.
+ * The instructions for a probe that runs outside the firewall. They list what to test, and authorize the probe to
+ * create TURN allocations and to submit its report.
  *
  * @param token authorizes the report; empty if the probe was given only a domain
- * @param joinNames the names, with optional ports, at which guests open the join page
- * @param inside the networks that are not outside
+ * @param joinNames the host names, with optional ports, of the web page for joining calls
+ * @param inside the networks behind the firewall
  */
 public record ProbeTicket(
         String token,
@@ -30,20 +31,21 @@ public record ProbeTicket(
     /**
      * The public ports of a node.
      *
-     * @param host the name or address at which outside clients are expected to reach it
-     * @param identity what the node answers at {@link JoinPageHostCheck#IDENTITY_PATH}
-     * @param fingerprint that of its certificate, which the probe requires before it sends the token
+     * @param host the name or address at which outside clients are expected to reach the node
+     * @param identity the identifying token that the node serves at {@link JoinPageHostCheck#IDENTITY_PATH}
+     * @param fingerprint the fingerprint of the node's certificate, which the probe verifies before it submits its
+     *     report
      */
     public record NodeEndpoints(
             String host, int clientPort, List<Integer> httpsPorts, String identity, String fingerprint) {}
 
     /**
-     * The public ports of a relay.
+     * The public ports of a TURN relay.
      *
-     * @param host its advertised address
-     * @param tlsHost the name that it advertises to TLS clients, or its address
-     * @param range its relay ports, such as {@code 24000-29999}
-     * @param login null if the cluster cannot issue credentials for it
+     * @param host the relay's advertised address
+     * @param tlsHost the host name that the relay advertises to TLS clients, or else its address
+     * @param range the port range for relayed addresses, such as {@code 24000-29999}
+     * @param login the TURN credentials for the test; null if the cluster cannot issue any
      */
     public record RelayEndpoints(
             String host,

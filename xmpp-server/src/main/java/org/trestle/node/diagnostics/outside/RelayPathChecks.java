@@ -27,7 +27,7 @@ public final class RelayPathChecks {
 
     private RelayPathChecks() {}
 
-    /** Returns the result for a listening port. */
+    /** Builds the check result that says whether a TURN relay's listening port answered from outside the firewall. */
     public static OutsideCheck listener(String host, int port, boolean udp, boolean answered) {
         Subject subject = udp ? Subject.TURN_UDP : Subject.TURN_TCP;
         String protocol = udp ? "UDP" : "TCP";
@@ -43,7 +43,10 @@ public final class RelayPathChecks {
                                 + "node, and check that \"turn public-ip\" is the address that the NAT maps to it");
     }
 
-    /** Returns the result for a relay whose address outside clients cannot reach. */
+    /**
+     * Builds the failed check result for a TURN relay that advertises a private address, which outside clients cannot
+     * reach.
+     */
     public static OutsideCheck privateAddress(String host, int port) {
         return OutsideCheck.failed(
                 Subject.TURN_UDP,
@@ -54,8 +57,8 @@ public final class RelayPathChecks {
     }
 
     /**
-     * Returns the result for a sample of the relay ports that a browser tested. A browser tests only round trips, so
-     * the result cannot say which direction is blocked.
+     * Builds the check result for a browser's test of some ports in a TURN relay's port range. A browser tests only
+     * round trips, so the result cannot say which direction is blocked.
      */
     public static OutsideCheck roundTrips(String host, String range, int sampled, List<Integer> blocked) {
         return blocked.isEmpty()
@@ -109,9 +112,9 @@ public final class RelayPathChecks {
     }
 
     /**
-     * Samples the relay ports. Blocking.
+     * Tests a random sample of the ports in a TURN relay's port range. Blocks.
      *
-     * @param working a listening port that answers; null if there is none
+     * @param working a listening port of the relay that is known to answer; null if there is none
      */
     static OutsideCheck sampleRange(ProbeTicket.RelayEndpoints relay, @Nullable ProbeTarget working) {
         ProbeLogin login = relay.login();

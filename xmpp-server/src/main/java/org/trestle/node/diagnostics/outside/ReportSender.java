@@ -42,7 +42,10 @@ public final class ReportSender {
         this.threads = threads;
     }
 
-    /** Tries all HTTPS ports at once. Returns the first acceptance, or else a refusal, or null if no node answers. */
+    /**
+     * Sends the report to all HTTPS ports at all addresses concurrently. Returns the first reply that accepts the
+     * report. If no node accepts it, returns a refusal, or null if no node answers.
+     */
     @Nullable
     Reply send(OutsideReport report, Set<InetAddress> addresses) {
         String body = "token=" + ticket.token() + "&report=" + report.encode();

@@ -43,7 +43,10 @@ public final class BridgeProbe {
     private final AddressProbe addressProbe;
     private final LongSupplier nanos;
 
-    /** Probes one address as the call bridge and returns the steps; see {@link ComponentPortProbe#at}. */
+    /**
+     * Connects to one node address as a call bridge would, and returns the result of each connection step; see
+     * {@link ComponentPortProbe#at}.
+     */
     @FunctionalInterface
     interface AddressProbe {
         List<ProbeStep> at(String jid, String domain, String host, InetAddress address, int port);
@@ -103,7 +106,10 @@ public final class BridgeProbe {
                 });
     }
 
-    /** Returns a failed step for each node certificate that lacks a name that call bridges use. */
+    /**
+     * Checks whether the nodes' certificates contain the DNS names that call bridges expect. Returns a failed probe
+     * step for each certificate that lacks one.
+     */
     CompletionStage<List<ProbeStep>> misnamed() {
         String domain = parts.settings().domain();
         List<CallBridge> known = parts.callBridges().list();
@@ -209,7 +215,8 @@ public final class BridgeProbe {
                 .tables()
                 .barrier()
                 .handle((done, lost) -> lost == null)
-                // Set the timeout on this derived future and not on the read barrier, which other callers may share.
+                // Set the timeout on the future that handle() returns. The read barrier's own future must not time out,
+                // because other callers may share it.
                 .toCompletableFuture()
                 .completeOnTimeout(false, LEADER_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
                 .thenApply(there -> there

@@ -44,7 +44,8 @@ final class ComponentPortProbe {
     }
 
     /**
-     * Returns the steps up to the first one that fails.
+     * Connects to a component port, and returns the result of each connection step. The probe stops at the first step
+     * that fails.
      *
      * @param jid the JID of the call bridge, such as {@code cb1.example.com}
      * @param domain the domain that the call bridge belongs to

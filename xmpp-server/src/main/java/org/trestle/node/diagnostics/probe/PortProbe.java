@@ -34,8 +34,8 @@ public final class PortProbe {
     private static final String SUBJECT = "probe.doors";
 
     /**
-     * The value of {@link NodePort#purpose} for the shared port. Nodes of a version that does not probe this port
-     * ignore rows with this value.
+     * The value of {@link NodePort#purpose} for the port that HTTPS, XMPP and TURN share. Earlier releases do not probe
+     * this port, and ignore results with this value.
      */
     private static final String SHARED = "shared";
 
@@ -45,8 +45,9 @@ public final class PortProbe {
     /**
      * The dependencies of the probe.
      *
-     * @param componentPort this node's component port; the other nodes are assumed to use the same
-     * @param sharedPort likewise for the shared port; 0 if there is none
+     * @param componentPort this node's component port; the other nodes are assumed to use the same number
+     * @param sharedPort the port that HTTPS, XMPP and TURN share, also assumed to be the same on all nodes; 0 if there
+     *     is none
      * @param open whether this node accepts clients; a draining or fenced node closes its ports on purpose
      * @param bridgesConnected whether call bridges are configured and all of them are connected
      * @param threads runs blocking work
@@ -61,14 +62,20 @@ public final class PortProbe {
             BooleanSupplier bridgesConnected,
             Executor threads) {}
 
-    /** A port of a node. The purpose is given by its JSON identifier. */
+    /**
+     * A port of a node. {@code purpose} says what the port is for: it is the JSON name of a {@link DiagnosedFunction},
+     * or {@link #SHARED}.
+     */
     private record NodePort(String node, String purpose, String port) {}
 
     public PortProbe(Parts parts) {
         this(parts, TcpConnectProbe::at);
     }
 
-    /** @param connect see {@link TcpConnectProbe#at} */
+    /**
+     * Creates a probe that uses {@code connect} to try the addresses and obtain the error for each unreachable one; see
+     * {@link TcpConnectProbe#at}.
+     */
     PortProbe(Parts parts, Function<Set<InetSocketAddress>, Map<InetSocketAddress, String>> connect) {
         this.parts = parts;
         this.connect = connect;
@@ -77,8 +84,10 @@ public final class PortProbe {
     }
 
     /**
-     * Probes the other nodes' ports. Returns one row per port with the connection error, which is empty on success.
-     * This node's own ports are listed without being probed, and only while it accepts clients.
+     * Tries to connect to the other nodes' ports. Returns one row per port, with the connection error or an empty
+     * string on success.
+     *
+     * <p>While this node accepts clients, the result also lists its own ports, although they are not probed.
      */
     private List<List<String>> probePorts() {
         Map<NodePort, Set<InetSocketAddress>> ports = new LinkedHashMap<>();
@@ -135,7 +144,7 @@ public final class PortProbe {
                 .collect(Collectors.toCollection(LinkedHashSet::new));
     }
 
-    /** Returns no addresses for a name that does not resolve; "dns check" reports that. */
+    /** Resolves a host name. Returns an empty list if it does not resolve, because "dns check" reports that problem. */
     private List<InetAddress> at(String host) {
         try {
             return List.of(parts.resolver().addresses(host));
@@ -186,10 +195,10 @@ public final class PortProbe {
     }
 
     /**
-     * Builds the finding for unreachable ports. It is an outage only if this node's own port is unreachable. An
-     * unreachable port on another node is a warning, because clients and call bridges can fail over.
+     * Builds the finding for unreachable ports. The finding counts as an outage only if this node's own port is
+     * unreachable. For a port of another node it is a warning, because clients and call bridges can fail over.
      *
-     * @param shared the nodes whose shared port is reachable and can be used instead
+     * @param shared the nodes that clients can still reach through the port shared with HTTPS
      */
     private Finding finding(
             DiagnosedFunction purpose, List<NodePort> unreachable, String category, Set<String> shared) {

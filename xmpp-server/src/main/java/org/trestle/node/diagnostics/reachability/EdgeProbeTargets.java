@@ -29,9 +29,13 @@ public interface EdgeProbeTargets {
 
     boolean exist();
 
-    /** Returns the relays that are offered to outside clients, with new credentials. */
+    /**
+     * Returns the edge proxies' TURN relays that are offered to outside clients, each with newly issued credentials.
+     */
     List<ProbeTicket.RelayEndpoints> relays();
 
-    /** Returns the names, with optional ports, under which the edges publish the join page. */
+    /**
+     * Returns the host names, with optional ports, under which the edge proxies serve the web page for joining calls.
+     */
     List<String> joinNames();
 }

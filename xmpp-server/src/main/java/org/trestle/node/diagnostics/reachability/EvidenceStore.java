@@ -49,12 +49,15 @@ public final class EvidenceStore {
     private final ClusterQuery query;
     private final Map<ReceivedReport.Reporter, StoredReport> reports = new ConcurrentHashMap<>();
 
-    /** The hashes of the valid tokens with their times of issue, oldest first. Guarded by itself. */
+    /**
+     * The tokens that currently authorize a probe to submit a report. Maps each token's hash to its time of issue,
+     * oldest first. Guarded by its own monitor.
+     */
     private final Map<String, Long> tokens = new LinkedHashMap<>();
 
     private record StoredReport(OutsideReport report, long finishedNanos) {}
 
-    /** @param silent the nodes that did not answer */
+    /** The reachability evidence of all nodes that answered. {@code silent} names the nodes that did not answer. */
     record ClusterEvidence(List<NodeEvidence> nodes, List<String> silent) {}
 
     /**
@@ -129,7 +132,10 @@ public final class EvidenceStore {
                 recent);
     }
 
-    /** Collects the evidence of all nodes. Blocks while a node does not answer. */
+    /**
+     * Collects the observed traffic and the probe reports from all nodes. Blocks until every node has answered or timed
+     * out.
+     */
     ClusterEvidence collect() throws ConsoleException {
         ClusterQuery.Replies replies = Await.done(query.query(EVIDENCE), QUERY_TIMEOUT);
         List<NodeEvidence> nodes = new ArrayList<>();
@@ -140,10 +146,10 @@ public final class EvidenceStore {
     }
 
     /**
-     * Stores a report.
+     * Stores the report of a reachability test.
      *
-     * @param age the time since the run ended
-     * @throws ConsoleException if the report is not evidence from outside, or is too old
+     * @param age the time since the test ended
+     * @throws ConsoleException if the test was not run from outside the firewall, or is too old
      */
     void accept(ReceivedReport.Reporter reporter, OutsideReport report, Duration age) throws ConsoleException {
         InetAddress from = NetUtil.createInetAddressFromIpAddressString(report.from());
@@ -158,7 +164,10 @@ public final class EvidenceStore {
         reports.put(reporter, new StoredReport(report, parts.nanos().getAsLong() - age.toNanos()));
     }
 
-    /** Makes all reachable nodes accept reports with this token. Blocks while a node does not answer. */
+    /**
+     * Tells all reachable nodes to accept probe reports that carry this token. Blocks until every node has answered or
+     * timed out.
+     */
     void announceToken(String token) throws ConsoleException {
         Await.done(query.query(TOKEN, sha256(token)), QUERY_TIMEOUT);
     }

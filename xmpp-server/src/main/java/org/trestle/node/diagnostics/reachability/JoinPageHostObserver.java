@@ -11,9 +11,9 @@ import org.trestle.net.peer.ConnectionPeer;
 import org.trestle.node.diagnostics.outside.JoinPageHostCheck;
 
 /**
- * Detects requests for the web page for joining calls whose Host header is not one of the page's public names. This
- * usually means that a reverse proxy has replaced the header with an internal name. Other paths are ignored, because
- * scanners send arbitrary names. Thread-safe.
+ * Detects wrong Host headers in requests for the web page for joining calls. A header is wrong if it is not one of the
+ * page's public names, which usually means that a reverse proxy has replaced it with an internal name. Requests for
+ * other pages are ignored, because scanners send arbitrary names. Thread-safe.
  */
 public final class JoinPageHostObserver {
     private final EvidenceStore.Dependencies parts;
@@ -49,9 +49,11 @@ public final class JoinPageHostObserver {
     }
 
     /**
-     * Returns whether a Host header is an acceptable name for this node. A direct request may use an IP address or any
-     * name in the node's certificate. A proxied request may use a name in the certificate, but only while no public
-     * name is configured for the page for joining calls.
+     * Returns whether a Host header is an acceptable name for this node.
+     *
+     * <p>A direct request may use an IP address or any name in the node's certificate. A request through a reverse
+     * proxy may use only a name in the certificate. If the web page for joining calls has a configured public name,
+     * this method returns false for all proxied requests.
      */
     private boolean isOwnName(String host, boolean isProxied) {
         if (isProxied && !parts.joinNames().get().isEmpty()) {

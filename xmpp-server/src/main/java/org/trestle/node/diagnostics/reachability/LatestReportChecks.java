@@ -11,8 +11,8 @@ import org.trestle.node.diagnostics.outside.OutsideCheck;
 import org.trestle.node.diagnostics.outside.OutsideCheck.Subject;
 
 /**
- * The checks in the newest report of the outside probe and in the newest report of the browser's TURN relay test,
- * across all nodes.
+ * The results of the latest reachability tests in the cluster. They come from two reports: the newest one from the
+ * probe outside the firewall, and the newest one from the browser's TURN relay test.
  */
 record LatestReportChecks(List<Reported> all) {
 

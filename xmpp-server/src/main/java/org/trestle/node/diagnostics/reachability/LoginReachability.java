@@ -21,7 +21,12 @@ final class LoginReachability {
 
     private LoginReachability() {}
 
-    /** @param isPublic whether the site has a public address or name, so that logins from inside are not enough */
+    /**
+     * Returns the findings about whether users can reach the nodes and log in.
+     *
+     * @param isPublic whether the site has a public address or name. If so, logins from the internal network do not
+     *     count as evidence.
+     */
     static List<Finding> findings(List<NodeEvidence> nodes, boolean isPublic, Duration lifetime) {
         LatestReportChecks reported = LatestReportChecks.of(nodes);
         TrafficObservation outsideLogin = latest(nodes, TrafficObservation.Kind.OUTSIDE_LOGIN);
@@ -31,8 +36,8 @@ final class LoginReachability {
         for (LatestReportChecks.Reported each : reported.all()) {
             boolean hasNewerLogin = outsideLogin != null
                     && outsideLogin.age().compareTo(each.report().age()) < 0;
-            // Clients fail over, so a wrong DNS record or a closed port is an outage only if no port is known to work
-            // and no user has logged in from outside since the probe.
+            // A wrong DNS record or a closed port is not always an outage, because clients fail over. It is only a
+            // warning if another port is known to work, or if a user has logged in from outside since the probe ran.
             boolean isOutage = !isAnyPortOpen && !hasNewerLogin;
             switch (each.check().subject()) {
                 case CLIENT_PORT -> found.add(finding(each, Layer.NETWORK, isOutage, true));
@@ -70,8 +75,8 @@ final class LoginReachability {
     }
 
     /**
-     * Returns one finding for each distinct certificate result. One certificate is served on many ports, so each
-     * finding describes the first port and counts the others.
+     * Returns the findings for the certificate checks, merging checks that have the same result. The same certificate
+     * is served on many ports, so each finding describes the first port and gives the number of further ports.
      */
     private static List<Finding> certificates(List<LatestReportChecks.Reported> checks) {
         Map<String, List<LatestReportChecks.Reported>> byProblem = new LinkedHashMap<>();

@@ -72,8 +72,9 @@ final class MediaReachability {
     }
 
     /**
-     * Returns the findings of the probe and browser reports about the edges' relays, whose addresses are {@code hosts}.
-     * The traffic that those relays have seen is evaluated by the edge diagnostics.
+     * Returns the findings about the edge proxies' TURN relays, based on the reports of the outside probe and of the
+     * browser test. {@code hosts} contains the addresses of these relays. Their observed traffic is evaluated
+     * separately, by the edge diagnostics.
      */
     static List<Finding> ofEdges(List<NodeEvidence> nodes, Set<String> hosts) {
         List<Finding> found = new ArrayList<>();
@@ -145,7 +146,10 @@ final class MediaReachability {
                         port(known, Subject.TURN_TCP, TrafficObservation.Kind.TURN_TCP, port, "TCP port " + port));
     }
 
-    /** Adds the finding for one port, and returns false if there is no evidence about it. */
+    /**
+     * Adds the finding about whether one TURN relay port is reachable from outside. Returns false if neither a test
+     * result nor observed traffic exists for the port.
+     */
     private boolean port(KnownRelay known, Subject subject, TrafficObservation.Kind kind, int port, String name) {
         String host = known.relay().host();
         Set<DiagnosedFunction> functions = subject == Subject.TURN_TCP ? Set.of() : MEDIA;
@@ -164,8 +168,9 @@ final class MediaReachability {
         if (tested != null && tested.check().outcome() == CheckOutcome.FAILED) {
             boolean hasNewerTraffic =
                     traffic != null && traffic.age().compareTo(tested.report().age()) < 0;
-            // Report the failed check unless traffic has arrived since. For the relay port range, keep it as a warning
-            // even then: a stateful firewall passes replies through a port that is closed to all other packets.
+            // Report the failed check, unless traffic has arrived at the port since the check. For the relay port
+            // range, newer traffic only reduces the failure to a warning. That traffic may have been replies, which a
+            // stateful firewall passes even through a closed port.
             if (!hasNewerTraffic || subject == Subject.RELAY_RANGE) {
                 found.add(failure(tested, owners, hasNewerTraffic ? Set.of() : functions));
                 if (!hasNewerTraffic) {
@@ -189,9 +194,11 @@ final class MediaReachability {
     }
 
     /**
-     * Returns whether earlier traffic still counts as evidence, given the relay's advertised address at that time
-     * ({@code then}) and its present one ({@code now}). It counts if the address is unchanged. It also counts if the
-     * two are of different IP versions, because a relay advertises one address for each version.
+     * Returns whether traffic that was observed earlier still shows that a TURN relay is reachable. {@code then} is the
+     * relay's advertised address at that time, and {@code now} is its current one.
+     *
+     * <p>The traffic counts if the address is unchanged. It also counts if one address is IPv4 and the other IPv6,
+     * because a relay advertises one of each.
      */
     private static boolean isCurrentAddress(String then, String now) {
         return then.equals(now) || then.contains(":") != now.contains(":");

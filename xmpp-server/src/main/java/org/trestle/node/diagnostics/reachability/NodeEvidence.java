@@ -10,9 +10,10 @@ import org.trestle.node.diagnostics.outside.ProbeTicket;
 import org.trestle.node.shell.ConsoleException;
 
 /**
- * What one node knows about its reachability.
+ * One node's evidence that it is reachable: the traffic that it has observed and the probe reports that it has
+ * received.
  *
- * @param relayHost the advertised address of its relay; empty if it runs none
+ * @param relayHost the advertised address of the node's TURN relay; empty if it runs none
  */
 record NodeEvidence(
         String name,
@@ -22,7 +23,7 @@ record NodeEvidence(
         List<ReceivedReport> reports) {
     private static final String REPORT = "report";
 
-    /** Returns the latest traffic of this kind at this port. */
+    /** Returns the most recent observation of this kind of traffic on this port. */
     Optional<TrafficObservation> latest(TrafficObservation.Kind kind, int port) {
         return traffic.stream()
                 .filter(sighting -> sighting.kind() == kind && sighting.port() == port)

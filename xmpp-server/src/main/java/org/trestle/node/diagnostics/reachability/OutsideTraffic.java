@@ -54,7 +54,10 @@ public final class OutsideTraffic implements RelayEventListener {
         this.nanos = nanos;
     }
 
-    /** Excludes the cluster's own public addresses, from which the nodes probe each other. Must not block. */
+    /**
+     * Sets the supplier of the cluster's own public addresses. Traffic from these addresses does not count as outside
+     * traffic, because the nodes probe each other from them. The supplier must not block.
+     */
     public void exclude(Supplier<Set<InetAddress>> addresses) {
         clusterAddresses = addresses;
     }
@@ -109,8 +112,8 @@ public final class OutsideTraffic implements RelayEventListener {
     }
 
     /**
-     * Records that a client requested the page for joining calls with a correct Host header. If the same client sent
-     * the last wrong Host header, that {@link TrafficObservation.Kind#JOIN_HOST} entry is removed.
+     * Records that a client sent a correct Host header for the web page for joining calls. If the last wrong Host
+     * header ({@link TrafficObservation.Kind#JOIN_HOST}) came from the same client, that observation is discarded.
      */
     void publishedHost(InetAddress client) {
         latest.computeIfPresent(

@@ -32,8 +32,8 @@ public final class ProbeReportRoute implements JsonRoute {
     }
 
     /**
-     * Returns the HTTP route that serves the token that identifies this node. It is separate from this route because it
-     * must be served wherever the web page for joining calls is served, and the report endpoints need not be.
+     * Returns the HTTP route that serves this node's identifying token. It is a route of its own because it must be
+     * available wherever the web page for joining calls is served, whereas the endpoints for probe reports need not be.
      */
     public HttpRoute identityRoute() {
         return new ClusterIdentityRoute(

@@ -25,7 +25,10 @@ import org.trestle.node.diagnostics.outside.OutsideCheck.Subject;
 import org.trestle.node.dns.DnsResolver;
 import org.trestle.node.shell.ConsoleException;
 
-/** Checks, from this node, the names at which guests open the join page and the certificate that they are shown. */
+/**
+ * Checks, from this node, the host names under which guests open the web page for joining calls, and the certificate
+ * that is presented under each name.
+ */
 public final class PublishedNameChecks implements Capability {
     /**
      * The timeout for each of the three steps of a check: the TCP connection, the TLS handshake and the HTTP request.

@@ -36,7 +36,10 @@ import org.trestle.turn.journal.TerminalEscaper;
 import org.trestle.turn.probe.ProbeLogin;
 import org.trestle.xmpp.feature.ExternalServices;
 
-/** The commands that collect evidence from outside, and the doctor's findings about that evidence. */
+/**
+ * The commands for testing whether the cluster is reachable from outside the firewall, and the {@code xmpp doctor}
+ * findings about the results.
+ */
 public final class ReachabilityCommands implements Capability {
     private static final int TOKEN_BYTES = 18;
 
@@ -61,9 +64,12 @@ public final class ReachabilityCommands implements Capability {
     private final Dependencies dependencies;
 
     /**
-     * @param logins issues TURN credentials with a lifetime; returns null if they are switched off
+     * The dependencies of the reachability commands.
+     *
+     * @param logins issues TURN credentials with the given lifetime; returns null if time-limited credentials are
+     *     disabled
      * @param hasExternalRelays whether clients are also offered external TURN servers
-     * @param edges the edges, if there are any
+     * @param edges supplies the probe targets at the edge proxies, if there are any
      */
     public record Dependencies(
             Function<Duration, ExternalServices.@Nullable Login> logins,
@@ -190,10 +196,11 @@ public final class ReachabilityCommands implements Capability {
     }
 
     /**
-     * Returns the XMPP domain that needs public DNS records, as a list of at most one element. Other domains may be
-     * internal, such as those of Jitsi Meet. Without edge proxies, the result is the primary domain. With edge proxies,
-     * even the primary domain may be internal, so the result is the first domain that equals or contains a host name
-     * that the edges publish.
+     * Selects the XMPP domain that needs public DNS records, and returns it as a list of at most one element. Other
+     * domains, such as those of Jitsi Meet, may be internal.
+     *
+     * <p>Without edge proxies, this is the primary domain. With edge proxies, the primary domain may be internal too.
+     * The result is then the first domain for which the edges publish the domain's own name or a subdomain.
      */
     private List<String> publicDomains(List<String> domains) {
         if (!dependencies.edges().exist()) {

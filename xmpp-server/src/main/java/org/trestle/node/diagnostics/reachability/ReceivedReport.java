@@ -11,7 +11,7 @@ import org.trestle.node.diagnostics.outside.OutsideReport;
  */
 record ReceivedReport(Reporter reporter, OutsideReport report, Duration age) {
 
-    /** The sources of reports. A report replaces the previous one of the same source. */
+    /** The tests that produce reachability reports. A node keeps only the latest report from each. */
     enum Reporter {
         PROBE("the outside probe"),
         BROWSER("the relay check");

@@ -26,14 +26,17 @@ record TrafficObservation(Kind kind, int port, String source, String detail, Dur
          */
         TURN_UDP,
         TURN_TCP,
-        /** A packet from an outside peer at a relay port. */
+        /** A packet from a peer outside the firewall to a port in the TURN relay's port range. */
         RELAY_RANGE,
         /**
          * A TURN request over UDP that received an authentication challenge, but was not followed by an allocation. Its
          * source address may be forged.
          */
         UNFINISHED_REQUEST,
-        /** A request for the web page for joining calls whose Host header is not one of the page's public names. */
+        /**
+         * A request with a wrong Host header for the web page for joining calls. The header is not one of the page's
+         * public names.
+         */
         JOIN_HOST
     }
 
@@ -41,7 +44,10 @@ record TrafficObservation(Kind kind, int port, String source, String detail, Dur
         return List.of(kind.name(), Integer.toString(port), source, detail, Long.toString(age.toMillis()));
     }
 
-    /** Decodes a row. The result is empty for a row of another type. */
+    /**
+     * Decodes an observation from a row of an RPC reply. Returns an empty result if the row does not start with a known
+     * {@link Kind}.
+     */
     static Optional<TrafficObservation> of(List<String> row) {
         return Stream.of(Kind.values())
                 .filter(kind -> kind.name().equals(row.get(0)))

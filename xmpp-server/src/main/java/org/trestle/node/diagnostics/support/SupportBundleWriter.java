@@ -20,7 +20,7 @@ final class SupportBundleWriter {
     private SupportBundleWriter() {}
 
     /**
-     * The header of the index.
+     * The header of a support bundle's index file.
      *
      * @param nodes the nodes that responded
      * @param unresponsive the nodes that did not respond

@@ -59,7 +59,7 @@ public final class SupportCommands implements Capability {
     private final Dependencies dependencies;
 
     /**
-     * The dependencies.
+     * The dependencies of the {@code support bundle} command.
      *
      * @param secrets supplies the secrets that the cluster stores in plaintext
      * @param executor handles requests from other nodes
@@ -179,7 +179,7 @@ public final class SupportCommands implements Capability {
                 .filter(words -> !Set.copyOf(PER_NODE_COMMANDS).contains(words))
                 // Skip the syslog commands; the bundle already includes each node's log.
                 .filter(words -> !words.startsWith("syslog "))
-                .filter(words -> !words.equals("probe turn")) // This is an alias of "turn probe".
+                .filter(words -> !words.equals("probe turn")) // Skip this alias of "turn probe".
                 .toList());
         dependencies.callBridges().list().stream()
                 .limit(MAX_PROBES)

@@ -24,7 +24,7 @@ public interface EdgeControl {
     /** Returns the latest lines of an edge's log. Fails if this node's link to it is down. */
     List<String> log(String name) throws ConsoleException;
 
-    /** Waits until this node's link to an edge is up. */
+    /** Waits until this node's control connection to the named edge proxy is established. */
     void awaitTunnel(String name) throws ConsoleException;
 
     /**

@@ -66,9 +66,9 @@ public final class EdgeDiagnostics implements AutoCloseable {
             new DefaultThreadFactory("edge-doctor", true));
 
     /**
-     * The sources of evidence.
+     * The sources of the information from which the edge proxies are diagnosed.
      *
-     * @param innerNames supplies the host names at which nodes and call bridges reach the nodes
+     * @param innerNames supplies the nodes' internal host names, which other nodes and call bridges use
      */
     public record Parts(
             EdgeControl control,
@@ -88,7 +88,7 @@ public final class EdgeDiagnostics implements AutoCloseable {
         return activity.ageMillis() < RECENT.toMillis();
     }
 
-    /** Blocks for a few seconds at most. */
+    /** Checks the edge proxies and returns the findings. Blocks for a few seconds at most. */
     List<Finding> findings() throws ConsoleException {
         long deadline = System.nanoTime() + TIMEOUT.toNanos();
         List<EdgeOverview> edges = parts.control().survey().edges();

@@ -34,7 +34,10 @@ public record EdgeOverview(
             int clients,
             @Nullable LinkFailure failure) {
 
-        /** Describes why the link is down, as a phrase that follows "the tunnel". */
+        /**
+         * Returns the reason why the link to the edge proxy is down. The text completes a sentence that begins with
+         * "the tunnel".
+         */
         String problem() {
             return failure == null ? "is still being opened" : failure.description();
         }
@@ -42,12 +45,12 @@ public record EdgeOverview(
 
     /** The overall state of the links between the nodes and one edge proxy. */
     public enum State {
-        /** Every node that has answered is connected. */
+        /** Every node that responded to the query is connected to the edge proxy. */
         UP,
-        /** Some nodes are not connected. */
+        /** Some nodes are not connected to the edge proxy. */
         DEGRADED,
         DRAINING,
-        /** No node is connected. */
+        /** No node is connected to the edge proxy. */
         DOWN;
 
         String label() {

@@ -26,8 +26,12 @@ record PublicDnsRecords(List<String> records, List<String> silent) {
             .with("missingEdges", OutputSchema.list(OutputSchema.TEXT), PublicDnsRecords::silent)
             .withText(PublicDnsRecords::text);
 
-    /** @param domains the XMPP domains, whose SRV records lead native clients to the first published name
-     * @param federated the domains that other servers look up */
+    /**
+     * Returns the DNS records that outside clients and servers need in order to reach the edge proxies.
+     *
+     * @param domains the XMPP domains; their SRV records point to the first host name in {@code published}
+     * @param federated the domains that other XMPP servers look up
+     */
     static PublicDnsRecords of(
             List<LinkState> links, List<PublishedName> published, List<String> domains, List<String> federated) {
         List<AdvertisedEdgeConfig> edges = links.stream()

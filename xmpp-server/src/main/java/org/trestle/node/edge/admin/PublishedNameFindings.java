@@ -91,9 +91,9 @@ record PublishedNameFindings(
     }
 
     /**
-     * Returns the warning for a host name that a client requested from an edge proxy but that is not published. A name
-     * that is unrelated to this installation probably comes from a scanner, so its warning is listed later in the
-     * report.
+     * Returns the warning that a client asked an edge proxy for a host name that the edge is not configured to serve.
+     * If the name is unrelated to this installation, the client was probably a scanner, so the warning gets a lower
+     * priority.
      */
     private Finding unpublished(EdgeOverview edge, Activity name) {
         boolean related = published.isEmpty()
@@ -110,7 +110,7 @@ record PublishedNameFindings(
                         + "\"; a name that is not yours comes from a scanner");
     }
 
-    /** Returns the last two labels. */
+    /** Returns the last two labels of a DNS name, such as {@code example.com} for {@code meet.example.com}. */
     private static String parentDomain(String name) {
         return name.substring(name.lastIndexOf('.', name.lastIndexOf('.') - 1) + 1);
     }
@@ -119,8 +119,9 @@ record PublishedNameFindings(
      * Returns a finding if a public DNS name does not resolve to the edge proxy's public address. Private addresses in
      * DNS answers are ignored, because the internal DNS may differ from the public one.
      *
-     * <p>The name of the edge's TURN relay is always checked. The names for web clients may legitimately point to a
-     * load balancer, so they are checked only while no client has reached the relay.
+     * <p>The name of the edge's TURN relay is always checked. The names for web clients are checked only until a client
+     * has reached the relay. After that the address is known to work, and those names may legitimately point to a load
+     * balancer.
      */
     private Optional<Finding> publicAddress(EdgeOverview edge, AdvertisedEdgeConfig profile, EdgeReport report) {
         boolean reached = !report.relay().sightings().isEmpty();

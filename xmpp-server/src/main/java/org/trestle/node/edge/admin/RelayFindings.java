@@ -139,8 +139,8 @@ final class RelayFindings {
                 .ifPresent(
                         refusals -> found.add(
                                 new Finding(
-                                        // Use the SERVICE layer so that this finding is listed before the long-standing
-                                        // certificate warnings, because clients are failing right now.
+                                        // Clients are failing right now, so use a layer that sorts this finding before
+                                        // certificate warnings, which are less urgent.
                                         Layer.SERVICE,
                                         Set.of(),
                                         "the relay of " + name + " has refused credentials (error 401, "

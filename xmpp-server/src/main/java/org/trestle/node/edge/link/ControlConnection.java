@@ -53,7 +53,7 @@ final class ControlConnection extends SimpleChannelInboundHandler<ControlMessage
                 .option(ChannelOption.TCP_NODELAY, true);
     }
 
-    /** Dials the edge and sends the first message. */
+    /** Connects to the edge proxy and sends {@code greeting} as the first message. */
     void open(EventLoop loop, EdgeRecord edge, ControlMessage greeting) {
         ChannelFuture connecting = bootstrap(loop)
                 .option(
@@ -101,7 +101,7 @@ final class ControlConnection extends SimpleChannelInboundHandler<ControlMessage
         }
     }
 
-    /** Closes the connection without reporting its end. */
+    /** Closes the connection without notifying the listener. */
     void close() {
         ended = true;
         if (channel != null && channel.isRegistered()) {

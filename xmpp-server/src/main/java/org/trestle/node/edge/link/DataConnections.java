@@ -92,8 +92,8 @@ final class DataConnections {
     }
 
     /**
-     * Opens the data connection for a remote XMPP server to which the edge proxy has connected for this node. The
-     * returned channel has no handlers, and reading is turned off.
+     * Opens the data connection for an outbound server-to-server stream. The edge proxy has already connected to the
+     * remote XMPP server on behalf of this node. The returned channel has no handlers, and reading is turned off.
      */
     CompletionStage<Channel> dialOutbound(EdgeRecord edge, TunnelTicket ticket, EventLoop loop) {
         return Dialer.connect(edge.address(), loop, ControlConnection.CONNECT_TIMEOUT)
@@ -109,7 +109,7 @@ final class DataConnections {
      * Aborts all data connections to this edge proxy. Sessions that support resumption (XEP-0198) then wait for their
      * clients to reconnect. Must be called by one thread at a time.
      */
-    @SuppressWarnings("NonAtomicVolatileUpdate") // Only one thread at a time increments the counter.
+    @SuppressWarnings("NonAtomicVolatileUpdate") // Only one thread at a time increments "resets".
     void resetAll() {
         resets++;
         for (Channel channel : open) {

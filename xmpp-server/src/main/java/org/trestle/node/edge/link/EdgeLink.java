@@ -45,8 +45,9 @@ final class EdgeLink {
     private static final Logger log = LoggerFactory.getLogger(EdgeLink.class);
 
     /**
-     * The minimum number of timer ticks per link timeout. The time for which the edge proxy has been silent is measured
-     * in ticks rather than clock time, so that a pause of this node is not mistaken for a dead edge.
+     * The minimum number of times that the link's timer fires within one link timeout. The edge proxy's silence is
+     * measured by counting these ticks rather than by the clock, so that a pause of this node does not make the edge
+     * appear dead.
      */
     private static final int TICKS_PER_TIMEOUT = 12;
 
@@ -74,9 +75,9 @@ final class EdgeLink {
     private boolean sentAccepting;
 
     /**
-     * The number of heartbeats that the edge proxy has not answered yet. A reply is ignored while this is zero. Each
-     * reply can change the list of offered TURN relays, so unsolicited replies would let an edge change that list at
-     * any rate.
+     * The number of heartbeats that the edge proxy has not answered yet. While it is zero, heartbeat replies are
+     * ignored. This limits how often an edge can change the list of TURN relays offered to clients, because each reply
+     * can change that list.
      */
     private int unansweredHeartbeats;
 
@@ -89,16 +90,16 @@ final class EdgeLink {
     private volatile Published published;
 
     /**
-     * The parts of the node that all links share.
+     * The dependencies that the links to all edge proxies share.
      *
-     * @param loop the control event loop
+     * @param loop the event loop of the control connections
      * @param onChange called when a link comes up or goes down, or its edge changes
      */
     record Dependencies(EdgeLinks.Parts parts, EventLoop loop, TunnelledClients clients, Runnable onChange) {}
 
     /**
-     * The inputs for the {@link EdgePolicy}, which holds the settings that the cluster sends to an edge proxy.
-     * Comparing the inputs detects a change more cheaply than deriving the settings again.
+     * The values from which an edge proxy's settings ({@link EdgePolicy}) are derived. The link compares these values
+     * to detect a change, which is cheaper than deriving the settings again.
      */
     private record PolicySource(
             Set<String> members,
@@ -227,8 +228,8 @@ final class EdgeLink {
                     parts.credentials().get(),
                     new FederationStore(parts.cluster().tables()).mode() != FederationMode.OFF);
             boolean changed = !source.equals(sentPolicy);
-            // Store the value even if it is unchanged. The next comparison then finds the identical credential snapshot
-            // instance and can skip comparing its content.
+            // Store the new value even if it equals the old one. The next comparison then sees the same
+            // CredentialSnapshot instance on both sides, and need not compare its content.
             sentPolicy = source;
             if (changed) {
                 send(new ControlMessage.Configure(new EdgePolicy(
@@ -331,7 +332,7 @@ final class EdgeLink {
         }
     }
 
-    /** Returns whether the edge can connect to other servers now. */
+    /** Returns whether the edge proxy can currently open connections to other XMPP servers on behalf of this node. */
     boolean connectsToServers() {
         return up && welcomed && !edge.draining() && profile != null && profile.serverPort() != 0;
     }

@@ -70,7 +70,9 @@ public final class EdgeLinks implements AutoCloseable {
         this.parts = parts;
     }
 
-    /** Starts dialing the edges. */
+    /**
+     * Starts connecting to the enrolled edge proxies. {@code served} receives the client connections that they forward.
+     */
     public void start(TunnelledClients served) {
         clients = served;
         changes = parts.store().onChange(this::refresh);
@@ -128,7 +130,7 @@ public final class EdgeLinks implements AutoCloseable {
         return () -> listeners.remove(changed);
     }
 
-    /** Returns whether this node accepts the clients of the edges. */
+    /** Returns whether this node accepts new clients that connect through the edge proxies. */
     public boolean isAccepting() {
         TunnelledClients served = clients;
         return served != null && served.isAccepting();

@@ -10,9 +10,9 @@ import org.trestle.cluster.api.FailureCauses;
 import org.trestle.turn.journal.TerminalEscaper;
 
 /**
- * The reason why a control link is down.
+ * The reason why a node's control link to an edge proxy is down.
  *
- * @param description a phrase that follows "the tunnel to edge NAME"
+ * @param description the text that completes a sentence beginning with "the tunnel to edge NAME"
  */
 public record LinkFailure(Kind kind, String description) {
     /** The causes, each with the action that an operator can take. */

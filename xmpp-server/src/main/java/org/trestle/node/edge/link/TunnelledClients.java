@@ -9,6 +9,6 @@ public interface TunnelledClients {
     /** Returns whether this node accepts new clients. */
     boolean isAccepting();
 
-    /** Takes over a data connection, on its event loop. */
+    /** Starts serving a client connection that an edge proxy has forwarded. Called on the channel's event loop. */
     void adopt(PublicPort port, Channel channel, ConnectionPeer peer);
 }

@@ -105,9 +105,10 @@ public final class EdgeAwareRelays implements ExternalServices {
     }
 
     /**
-     * Returns a lookup of the TURN credentials of the user {@code name} for each server. It yields null for a server
-     * that is no longer offered. Such a server may be an edge proxy, which must never receive the credentials for the
-     * nodes' relays.
+     * Returns a function that gives the TURN credentials of the user {@code name} for a TURN server.
+     *
+     * <p>The function returns null for a server that is no longer offered. It must not fall back to the credentials for
+     * the nodes' relays, because that server may be an edge proxy, which must never receive them.
      */
     @Override
     public Logins logins(String name) {

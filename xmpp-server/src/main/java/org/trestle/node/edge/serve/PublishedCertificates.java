@@ -40,7 +40,7 @@ public final class PublishedCertificates {
         this.clock = clock;
     }
 
-    /** Returns the keys from which the TLS handshakes of outside browsers choose. */
+    /** Returns the key manager that selects the certificate for TLS connections from outside browsers. */
     public SniKeyManager keys() {
         return keys;
     }

@@ -70,7 +70,7 @@ public final class TunnelledClientDispatcher implements TunnelledClients, AutoCl
         Objects.requireNonNull(ports.get(port)).adopt(channel, peer);
     }
 
-    /** Declines new clients. Connections that a service has taken over stay open. */
+    /** Stops accepting new clients. Connections that have already been passed to a service, such as XMPP, stay open. */
     @Override
     public void close() {
         closed = true;

@@ -12,8 +12,8 @@ import org.trestle.xmpp.jid.BareJid;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * Collects the PEP nodes in ejabberd's database by their numeric IDs, which the separate records for options,
- * affiliations and items refer to.
+ * Collects the PEP nodes from ejabberd's database. They are indexed by numeric ID, because ejabberd stores a node's
+ * options, affiliations and items in separate records that refer to that ID.
  */
 final class EjabberdPepNodes {
     private record Entry(BareJid owner, ImportedPepNode node) {}

@@ -22,7 +22,10 @@ import org.trestle.xmpp.xml.Text;
 final class EjabberdTerms {
     private EjabberdTerms() {}
 
-    /** Converts {@code {User, Server}} or {@code {User, Server, Resource}}, whose parts may be empty. */
+    /**
+     * Converts an Erlang tuple {@code {User, Server}} or {@code {User, Server, Resource}} to a JID string. Empty parts
+     * are omitted.
+     */
     static String address(Term parts) {
         String user = parts.get(0).text();
         String resource = parts.items().size() > 2 ? parts.get(2).text() : "";
@@ -37,7 +40,7 @@ final class EjabberdTerms {
         return list.items().stream().map(EjabberdTerms::address).toList();
     }
 
-    /** Converts {@code {Megaseconds, Seconds, Microseconds}}. */
+    /** Converts an Erlang timestamp, {@code {Megaseconds, Seconds, Microseconds}}, to an {@link Instant}. */
     static Instant time(Term timestamp) {
         return Instant.ofEpochSecond(
                 timestamp.get(0).number() * 1_000_000 + timestamp.get(1).number(),
@@ -51,7 +54,10 @@ final class EjabberdTerms {
         return new Term(null, List.of(), fields);
     }
 
-    /** Converts {@code {xmlel, Name, Attributes, Children}}. */
+    /**
+     * Converts an Erlang tuple {@code {xmlel, Name, Attributes, Children}} to an XML element. {@code inherited} is the
+     * namespace to use if the element declares none.
+     */
     static Element element(Term term, String inherited) {
         if (!term.get(0).is("xmlel")) {
             throw new IllegalArgumentException("the XML is stored in an unknown form");
@@ -114,8 +120,8 @@ final class EjabberdTerms {
     static ImportedRoom room(BareJid address, Term optionList) {
         Term options = properties(optionList);
         boolean membersOnly = options.get("members_only").flagOr(false);
-        // Import a room with members_by_default as unmoderated: ejabberd calls it moderated, but gives every occupant
-        // voice.
+        // Import a room as unmoderated if members_by_default is set, even if ejabberd marks it as moderated. That
+        // option gives every occupant voice.
         boolean moderated = options.get("moderated").flagOr(true)
                 && !options.get("members_by_default").flagOr(true);
         RoomConfig config = new RoomConfig(

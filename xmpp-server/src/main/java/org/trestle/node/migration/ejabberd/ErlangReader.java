@@ -20,7 +20,7 @@ final class ErlangReader implements Closeable {
         this.in = in;
     }
 
-    /** Parses a column of the SQL database that holds one term. */
+    /** Parses a text that contains a single Erlang term, as found in some columns of ejabberd's SQL database. */
     static Term parse(String text) {
         try {
             return new ErlangReader(new ByteScanner(

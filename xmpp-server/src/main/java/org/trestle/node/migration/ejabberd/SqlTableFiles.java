@@ -41,7 +41,7 @@ final class SqlTableFiles {
         this.unread = new TreeSet<>(entries);
     }
 
-    /** Returns the files of the directory that {@link #read} was not called for. */
+    /** Returns the names of the files in the directory that have not been read with {@link #read}. */
     Set<String> unread() {
         return unread;
     }

@@ -13,7 +13,7 @@ import org.trestle.node.migration.source.Term;
 
 /** Parses the Lua literals that Prosody writes. A {@code .dat} file is {@code return VALUE;}, and a {@code .list} file repeats {@code item(VALUE);}. */
 final class LuaReader implements Closeable {
-    /** The name of the field whose key is the boolean {@code false}, under which Prosody keeps metadata. */
+    /** The field name that represents the Lua table key {@code false}. Prosody stores metadata under this key. */
     static final String METADATA = "\0false";
 
     private final ByteScanner in;

@@ -240,7 +240,10 @@ final class ProsodyRecords {
                 : Instant.parse(item.get("attr").get("stamp").text());
     }
 
-    /** Returns the element of an archive item, without the attributes that the store has added. */
+    /**
+     * Returns the XML element of an item in a Prosody archive, without the timestamp attributes that Prosody added when
+     * it stored the item.
+     */
     private static Element stored(Term item, String namespace) {
         Element element = element(item, namespace);
         List<Attribute> attributes = element.attributes().stream()

@@ -42,7 +42,9 @@ public final class ProsodySource implements ImportSource {
         this.stores = stores;
     }
 
-    /** Returns null if the directory is not a data directory of Prosody. */
+    /**
+     * Returns a source that reads the given Prosody data directory, or null if the directory contains no Prosody data.
+     */
     public static @Nullable ProsodySource find(InputFiles files, String directory)
             throws IOException, ConsoleException {
         List<StoreDirectory> stores = new ArrayList<>();

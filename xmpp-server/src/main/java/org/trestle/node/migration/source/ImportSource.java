@@ -6,7 +6,7 @@ import org.trestle.node.shell.ConsoleException;
 /** The data of another server. It is read in two passes, because a format may list an account after its data. */
 public interface ImportSource {
 
-    /** Names the format for the operator. */
+    /** Returns the name of the input format, for display to the operator. */
     String format();
 
     /** Performs the first pass over the input, which sends the accounts and the rooms to the sink. */

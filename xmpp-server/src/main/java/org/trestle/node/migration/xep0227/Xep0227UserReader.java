@@ -132,8 +132,8 @@ final class Xep0227UserReader {
                             .put(ImportElements.required(entry, "jid"), ImportElements.required(entry, "affiliation"));
                 } else if ("subscribed".equals(entry.attribute("subscription"))
                         || "subscribed".equals(entry.attribute("subscribed"))) {
-                    // The condition above checks two attributes, because Prosody writes "subscribed" instead of
-                    // "subscription".
+                    // The condition above accepts two attribute names, because Prosody names the attribute "subscribed"
+                    // instead of "subscription".
                     node.subscribers().add(ImportElements.required(entry, "jid"));
                 }
             }

@@ -81,7 +81,7 @@ final class XmlFile implements Closeable {
         }
     }
 
-    /** Returns the current element without its content. */
+    /** Returns the current element with its name and attributes, but without its content. */
     Element tag() {
         return new Element(
                 Objects.requireNonNullElse(reader.getNamespaceURI(), ""),

@@ -23,7 +23,10 @@ public final class JanusHandle {
         return request("message", Map.of("body", body, "jsep", jsep));
     }
 
-    /** Adds a remote candidate. All media is bundled on the first section. */
+    /**
+     * Sends one of the browser's ICE candidates to Janus. The candidate is assigned to the first SDP media section,
+     * because all media is bundled on that section.
+     */
     public CompletionStage<JanusMessage> trickle(String candidate) {
         return request("trickle", Map.of("candidate", Map.of("sdpMLineIndex", 0, "candidate", candidate)));
     }

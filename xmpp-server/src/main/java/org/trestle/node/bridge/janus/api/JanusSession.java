@@ -14,9 +14,11 @@ import org.jspecify.annotations.Nullable;
 import org.trestle.xmpp.feature.jitsi.Json;
 
 /**
- * The bridge's session in one Janus process. It matches responses with requests and passes events to the plugin
- * handles. If the connection is lost, Janus is restarted. The session is not reclaimed, because Janus discards events
- * while it is disconnected. Confined to the bridge's event loop.
+ * The bridge's API session with one Janus process. It matches responses with requests and passes events to the plugin
+ * handles. Confined to the bridge's event loop.
+ *
+ * <p>If the API connection is lost, Janus is restarted. The bridge does not try to resume the session, because Janus
+ * discards the events that occur while the connection is down.
  */
 public final class JanusSession {
     /** A Janus that leaves a request unanswered for this long is considered hung. */

@@ -7,7 +7,10 @@ import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.util.List;
 
-/** Writes the configuration of the private Janus. Janus reads nothing from {@code /etc/janus}. */
+/**
+ * Writes the configuration files for the Janus process that the call bridge runs. That process reads nothing from
+ * {@code /etc/janus}.
+ */
 public final class JanusConfigWriter {
     private static final String HEADER = "# The call bridge rewrites this file whenever it starts Janus.\n";
 

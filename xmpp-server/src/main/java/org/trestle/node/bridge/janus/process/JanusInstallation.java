@@ -16,7 +16,12 @@ import java.util.stream.Stream;
  * @param setpriv the util-linux program that makes the kernel kill Janus when the bridge dies
  */
 public record JanusInstallation(Path program, Path videoRoom, Path webSockets, Path setpriv) {
-    /** Finds the modules below the program's prefix. The exception's message says what is missing. */
+    /**
+     * Locates the modules of the Janus executable {@code program} in the library directories of its installation
+     * prefix.
+     *
+     * @throws IOException if a required file is missing; the message names it
+     */
     public static JanusInstallation locate(Path program) throws IOException {
         if (!Files.isExecutable(program)) {
             throw new IOException(program + " does not exist; install it with \"apt install janus\"");

@@ -26,7 +26,7 @@ import org.trestle.node.bridge.janus.api.JanusSocket;
  * it ends, so a single thread starts all processes and lives as long as the bridge.
  */
 public final class JanusSupervisor implements AutoCloseable {
-    /** Receives the outcome of each start, on the event loop. */
+    /** Is notified whether each attempt to start Janus has succeeded. Called on the event loop. */
     public interface Listener {
         /** Janus is ready. The session is closed when the process ends. */
         void started(JanusSession session);
