@@ -26,7 +26,9 @@ final class ResponseWriter {
     private ResponseWriter() {}
 
     /**
-     * @param to the request being answered, or null if the response refuses a request
+     * Writes a response to the connection.
+     *
+     * @param to the request being answered, or null for a final response, such as a refusal, that closes the connection
      * @param onProgress runs for each piece of a streamed body
      */
     static ChannelFuture write(

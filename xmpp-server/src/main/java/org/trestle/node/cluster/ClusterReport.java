@@ -15,11 +15,11 @@ import org.trestle.node.console.OutputFields;
 import org.trestle.node.console.OutputSchema;
 
 /**
- * The output of {@code xmpp cluster status}. The legacy product's lines come first, because scripts parse them; further
- * details follow. A node without a quorum shows its last known state and the age of that state.
+ * The output of {@code xmpp cluster status}. It begins with the lines that the legacy product printed, because scripts
+ * parse them; further details follow. A node without a quorum shows its last known state and the age of that state.
  *
  * @param draining the nodes that are draining
- * @param checked whether the exit code reports a missing quorum
+ * @param checked whether the command exits with an error code if this node has no quorum or is still joining
  */
 record ClusterReport(ClusterStatus status, Set<NodeId> draining, boolean checked) {
     /** Tells the operator how to recover the cluster when this is the only surviving node. */

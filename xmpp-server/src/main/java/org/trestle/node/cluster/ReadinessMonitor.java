@@ -35,7 +35,7 @@ public final class ReadinessMonitor implements Capability {
     private @Nullable Subscription subscription;
 
     /**
-     * Whether this node was last logged as accepting logins. Accessed only on the thread of
+     * Whether this node has accepted logins since it started. Accessed only on the thread of
      * {@link LocalNodeSettingsManager}.
      */
     private boolean ready;

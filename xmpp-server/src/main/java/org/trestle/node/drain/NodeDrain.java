@@ -38,7 +38,7 @@ public final class NodeDrain {
 
     /**
      * How long to wait for another node that has just restarted to remove itself from the replicated table of draining
-     * nodes.
+     * nodes. It is also the delay before this node retries a failed write to that table.
      */
     private static final Duration MARK_CLEAR_TIME = Duration.ofSeconds(3);
 

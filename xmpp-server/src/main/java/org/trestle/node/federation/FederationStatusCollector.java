@@ -67,10 +67,10 @@ final class FederationStatusCollector {
         }
     }
 
-    /** The latest refusal of a server that claimed a domain. */
+    /** The reason why a node last refused a remote server that claimed the domain {@code remote}. */
     record Refusal(String node, String remote, String reason) {}
 
-    /** @param silent the nodes that did not answer */
+    /** The federation status of all nodes that answered. {@code silent} names the nodes that did not answer. */
     record Report(List<Link> links, List<Refusal> refusals, List<String> portFailures, List<String> silent) {}
 
     private final ClusterQuery query;

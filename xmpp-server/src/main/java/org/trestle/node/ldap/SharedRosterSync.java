@@ -28,6 +28,7 @@ final class SharedRosterSync {
     /** The display names and groups from which the last synchronization computed the rosters. */
     private List<Map<String, ?>> input = List.of();
 
+    /** For each account, the roster version that was last found to match the directory data in {@link #input}. */
     private final Map<String, Long> verified = new HashMap<>();
 
     SharedRosterSync(Tables tables, String domain) {

@@ -16,17 +16,18 @@ import org.trestle.auth.ldap.LdapUserListing;
  */
 final class SyncPlan {
     /**
-     * The number of affected users at which a change requires the operator's confirmation. It applies to two kinds of
-     * change: LDAP entry IDs that have changed, and users who have disappeared from the directory. Disappeared users
-     * must also be more than half of the active accounts.
+     * The number of affected users at which a change looks like a fault in the LDAP directory and needs the operator's
+     * confirmation. It applies to users whose entry ID has changed. It also applies to users who have disappeared from
+     * the directory, provided that they make up more than half of the active accounts.
      */
     private static final int SUSPICIOUS_COUNT = 5;
 
     private static final int MAX_NAMES_SHOWN = 5;
 
     /**
-     * A special value for an account's password marker. It flags an account whose LDAP entry ID has changed and that
-     * awaits the operator's decision, so that a later synchronization does not delete it.
+     * A special value for the password marker in an account's link to its LDAP entry. It means that the entry's ID has
+     * changed and that the operator has not yet decided what to do. Later synchronizations do not delete such an
+     * account.
      */
     private static final String HELD_MARKER = "held";
 

@@ -35,7 +35,7 @@ final class RoomImport {
     private final MigrationReport report;
     private final boolean dryRun;
 
-    /** The rooms of the input, without their affiliations. */
+    /** The imported rooms by address. Their affiliations are not kept here. */
     private final Map<BareJid, Room> rooms = new HashMap<>();
 
     RoomImport(MigrationDependencies node, MigrationReport report, boolean dryRun) {

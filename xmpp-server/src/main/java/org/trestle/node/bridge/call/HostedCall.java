@@ -64,6 +64,7 @@ public final class HostedCall {
     /** Whether this call's participant list has to be reported to the cluster again. */
     boolean needsReport;
 
+    /** Whether a report of the participant list to the cluster is in flight. */
     boolean reporting;
 
     HostedCall(String id, String space, BridgeClusterLink link, AccountRateLimiter limiter, MediaBackend backend) {

@@ -54,7 +54,9 @@ final class FeedSubscription {
     /** The SDP media ID (mid) of the video of each subscribed feed. */
     private final Map<String, String> videoMids = new HashMap<>();
 
+    /** The simulcast layer that was requested from Janus for each video. */
     private final Map<String, Choice> choices = new HashMap<>();
+
     private final Set<String> subscribed = new HashSet<>();
     private Map<String, Integer> heights = Map.of();
     private @Nullable MediaConnection connection;

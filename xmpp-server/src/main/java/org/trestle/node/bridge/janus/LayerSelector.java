@@ -11,7 +11,9 @@ final class LayerSelector {
     /** The greatest display height, in pixels, at which a video is forwarded in the lowest simulcast layer (180p). */
     private static final int MAX_LOW_PIXELS = 240;
 
+    /** The greatest display height, in pixels, at which a video is forwarded in the middle simulcast layer (360p). */
     private static final int MAX_MEDIUM_PIXELS = 480;
+
     private static final int TOP_LAYER = 2;
     private static final int HIGH_LOSS_PERCENT = 8;
     private static final int LOW_LOSS_PERCENT = 2;
@@ -19,6 +21,7 @@ final class LayerSelector {
     /** The minimum time between two reductions of the video quality, so that each has time to take effect. */
     private static final Duration DECREASE_INTERVAL = Duration.ofSeconds(3);
 
+    /** The time without packet loss after which the video quality is raised. */
     private static final Duration INCREASE_INTERVAL = Duration.ofSeconds(15);
 
     /**

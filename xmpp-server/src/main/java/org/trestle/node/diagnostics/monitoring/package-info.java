@@ -1,6 +1,6 @@
 /**
  * Keeps the recent activity of the nodes in memory for the dashboard and the console: the latest log lines, and the
- * figures of the last hour.
+ * activity statistics of the last 24 hours.
  */
 @NullMarked
 package org.trestle.node.diagnostics.monitoring;

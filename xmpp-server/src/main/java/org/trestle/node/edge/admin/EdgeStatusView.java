@@ -27,7 +27,7 @@ import org.trestle.turn.journal.TerminalEscaper;
 /**
  * The output of {@code edge status}.
  *
- * @param check whether the exit code reports an edge that is not fully connected
+ * @param check whether the command exits with an error code if any edge proxy is not fully connected
  */
 record EdgeStatusView(AllEdgesStatus survey, List<Name> names, boolean check) {
     /** A published name and the certificate that is presented for it. */

@@ -22,7 +22,9 @@ final class XmlFile implements Closeable {
     private static final int MAX_DEPTH = 128;
     private static final int MAX_ELEMENT_CHARS = 4 << 20;
 
-    /** The number of characters that each element adds to the measured size of a record, in addition to its text. */
+    /**
+     * The fixed cost, in characters, that each XML parser event adds to the size of a record, which is limited.
+     */
     private static final int ELEMENT_OVERHEAD_CHARS = 32;
 
     private final String name;
