@@ -63,7 +63,7 @@ public interface ExternalServices {
     /** Calls {@code changed} when services appear, disappear or require different credentials. It must not block. */
     Subscription onChange(Runnable changed);
 
-    /** Offers no services. */
+    /** An implementation that offers no external services. */
     ExternalServices NONE = new ExternalServices() {
         @Override
         public List<Service> services() {

@@ -110,10 +110,11 @@ public interface FeatureContext {
     void untilClosed(Subscription subscription);
 
     /**
-     * Like {@link #untilClosed}, for a subscription that delivers stanzas from the replicated log to sessions. The
-     * subscription stays open during a node shutdown, because clients can move their sessions to other nodes until this
-     * node has left the cluster. A session's new node delivers only the log entries after the move, so this node must
-     * deliver all earlier ones.
+     * Like {@link #untilClosed}, for a subscription that delivers stanzas from the replicated log to sessions. This
+     * kind of subscription is not closed during a node shutdown.
+     *
+     * <p>Clients can move their sessions to other nodes until this node has left the cluster. The new node of a session
+     * delivers only the log entries after the move, so this node must keep delivering the earlier entries.
      */
     void whileSessionsRemain(Subscription subscription);
 

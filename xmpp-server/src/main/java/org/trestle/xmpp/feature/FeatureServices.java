@@ -50,8 +50,8 @@ public record FeatureServices(
     }
 
     /**
-     * Returns the lookup that maps a JID to its priority for memory limits. This lookup treats the accounts of Jitsi
-     * Meet's services as ordinary accounts.
+     * Returns a lookup that gives the priority of a JID when memory is scarce. The lookup gives no special priority to
+     * the accounts of Jitsi Meet's programs, such as the focus.
      */
     public PeerPriorities priorities() {
         return new PeerPriorities(

@@ -49,6 +49,6 @@ public interface FileServices {
         return null;
     }
 
-    /** Offers neither service. */
+    /** An implementation that offers neither HTTP upload nor the SOCKS5 proxy. */
     FileServices NONE = new FileServices() {};
 }

@@ -13,9 +13,9 @@ public record ImplementedSpecification(String number, String title, String versi
 
     /** How much of a document is implemented. */
     public enum State {
-        /** Everything that applies to a server. */
+        /** All parts of the specification that apply to a server are implemented. */
         COMPLETE,
-        /** Only a part, which the feature's Javadoc describes. */
+        /** Only a part of the specification is implemented. The feature's Javadoc says which part. */
         PARTIAL
     }
 

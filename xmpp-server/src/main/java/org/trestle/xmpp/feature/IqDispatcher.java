@@ -69,8 +69,9 @@ final class IqDispatcher {
             if (requester instanceof Endpoint endpoint) {
                 endpoint.onLoop(() -> endpoint.pending(iq, answered));
             }
-            // This does not race with resumeReading above. If another thread responds now, its resume runs as a later
-            // task on this event loop, and so after this pause.
+            // Pause reading from the requester until the request is answered. Another thread may answer at this very
+            // moment. That is safe: its call to resumeReading runs as a later task on this event loop, after this
+            // pause.
             requester.pauseReading(answered);
         }
     }

@@ -46,10 +46,11 @@ public final class SubdomainService implements DomainService {
     }
 
     /**
-     * Serves a subdomain, and lists it in the items of its domain.
+     * Installs a service at the subdomain {@code label} of each local domain, and lists the service in the disco#items
+     * of that local domain.
      *
-     * @param description returns the service's information, or null while the service is not offered
-     * @param handler receives the requests in {@code namespace}, with the sender's account
+     * @param description returns the service's disco#info, or null while the service is not offered
+     * @param handler receives each request in {@code namespace}, together with the sender's account
      */
     public static void install(
             FeatureContext context,

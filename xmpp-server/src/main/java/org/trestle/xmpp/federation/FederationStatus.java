@@ -25,10 +25,11 @@ public record FederationStatus(
         Map<String, String> refusals) {
 
     /**
-     * An authenticated stream.
+     * The status of an authenticated server-to-server stream.
      *
-     * @param initiated whether this node has opened it
-     * @param management {@code none}, {@code acknowledged} or {@code resumable}
+     * @param initiated whether this node has opened the stream
+     * @param management the level of stream management (XEP-0198) in use: {@code none}, {@code acknowledged} or
+     *     {@code resumable}
      */
     public record StreamStatus(
             DomainPair pair,

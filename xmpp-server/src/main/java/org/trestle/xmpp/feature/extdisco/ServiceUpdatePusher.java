@@ -38,8 +38,8 @@ final class ServiceUpdatePusher {
     private static final Duration BATCH_DELAY = Duration.ofMillis(20);
 
     /**
-     * Disconnected subscribers are removed when the number of subscribers exceeds the number of connections by this
-     * much.
+     * The threshold for removing disconnected subscribers. They are removed once the subscribers outnumber the
+     * connections by this amount.
      */
     private static final int SPARE = 1000;
 
@@ -65,9 +65,9 @@ final class ServiceUpdatePusher {
     private volatile Set<Service> announced;
 
     /**
-     * A requester that receives pushes.
+     * A client or component that has requested the external services, and is notified when they change.
      *
-     * @param server the address that it queried, which is the sender of the push
+     * @param server the address to which it sent the request; notifications are sent from this address
      * @param type the requested type of service, or null for all types
      */
     private record Subscriber(
@@ -117,8 +117,9 @@ final class ServiceUpdatePusher {
     }
 
     /**
-     * Runs one step of a round of pushes. {@code step} returns true if it has scheduled another step. If it returns
-     * false or throws, the round ends, and a new round is scheduled if the services have changed again.
+     * Runs one step of pushing a change to all subscribers. {@code step} returns true if it has scheduled a further
+     * step. If it returns false or throws, the push is over. A new push is then scheduled if the services have changed
+     * in the meantime.
      */
     private void runStep(BooleanSupplier step) {
         boolean continues = false;

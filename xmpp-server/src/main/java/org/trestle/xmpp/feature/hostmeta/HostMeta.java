@@ -36,7 +36,10 @@ public record HostMeta(List<Link> links) {
         }
     }
 
-    /** A connection endpoint. Its address must be absolute and use the secure scheme of the relation. */
+    /**
+     * An endpoint to which clients can connect. Its URI must be absolute and use the secure scheme of its transport
+     * ({@code https} or {@code wss}).
+     */
     public record Link(Relation relation, URI address) {
         public Link {
             String scheme = address.getScheme();

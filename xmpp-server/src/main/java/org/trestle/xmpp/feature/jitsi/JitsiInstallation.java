@@ -48,7 +48,7 @@ public record JitsiInstallation(String domain, String rooms, String breweries) {
         return "focus." + domain;
     }
 
-    /** Returns the domain of a service. */
+    /** Returns the domain of a Jitsi service, such as {@code polls.example.com} for the label {@code polls}. */
     public String service(String label) {
         return label + "." + domain;
     }
@@ -61,7 +61,10 @@ public record JitsiInstallation(String domain, String rooms, String breweries) {
         return hasServiceAccounts(user.domain());
     }
 
-    /** Returns whether this domain contains service accounts. */
+    /**
+     * Returns whether Jitsi's own programs (the focus, video bridges, recorders and transcribers) log in to the domain
+     * {@code at}.
+     */
     boolean hasServiceAccounts(String at) {
         return at.equals(serviceAccountDomain()) || at.equals("recorder." + domain) || at.equals("hidden." + domain);
     }
@@ -78,8 +81,8 @@ public record JitsiInstallation(String domain, String rooms, String breweries) {
         if (at.equals(rooms)) {
             return true;
         }
-        // A tenant's domain is the room domain with the tenant inserted after the first label. "label" is the length of
-        // that first label, including its dot.
+        // A tenant's domain has the tenant's name after the first label of the room domain, as in
+        // conference.tenant.example.com. The variable "label" is the length of that first label, including its dot.
         int label = rooms.length() - domain.length();
         return at.length() > rooms.length() + 1
                 && at.endsWith("." + domain)

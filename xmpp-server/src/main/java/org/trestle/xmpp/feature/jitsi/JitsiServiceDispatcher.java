@@ -18,7 +18,10 @@ import org.trestle.xmpp.stanza.StanzaError;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 import org.trestle.xmpp.xml.Element;
 
-/** Dispatches the stanzas that are addressed to services, and determines the meeting that a request concerns. */
+/**
+ * Dispatches stanzas to the Jitsi services (such as polls or the lobby) that they are addressed to, and determines
+ * which meeting each request is about.
+ */
 final class JitsiServiceDispatcher implements DomainService {
     private static final String INFO = "http://jabber.org/protocol/disco#info";
     private static final String PING = "urn:xmpp:ping";

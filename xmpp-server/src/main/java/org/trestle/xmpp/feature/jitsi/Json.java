@@ -19,7 +19,7 @@ public final class Json {
     private static final JsonFactory FACTORY = new JsonFactory();
     private static final int MAX_DEPTH = 20;
 
-    /** Writes the members of an object. */
+    /** A callback that writes the name/value pairs of a JSON object. */
     @FunctionalInterface
     public interface Members {
         void write(JsonGenerator json) throws IOException;

@@ -16,7 +16,8 @@ import org.trestle.xmpp.stanza.Stanza;
 import org.trestle.xmpp.xml.Element;
 
 /**
- * The facilities that all services share: the rooms, storage per meeting, and messages to participants. Thread-safe.
+ * Gives the Jitsi services (such as polls or the lobby) access to the rooms, lets them store data per meeting, and
+ * sends their messages to participants. Thread-safe.
  */
 public final class Meetings {
     private final FeatureContext context;

@@ -30,8 +30,8 @@ record UnauthorizedSenderFilter(
             return null;
         }
         JitsiInstallation installation = installationOf(to);
-        // Skip a stanza whose sender is not the session's own address. A room or the focus alias is forwarding such a
-        // stanza, and it was already checked when the client sent it.
+        // Do not filter a stanza whose "from" address differs from the session's account. Such a stanza is being
+        // forwarded by a room or by the focus.<domain> proxy, and was already checked when the client sent it.
         if (installation == null
                 || !from.bare().equals(session.address().bare())
                 || (stanza instanceof Presence && !installation.isServiceAccount(to))) {

@@ -37,15 +37,16 @@ final class LastActivityRecorder implements Directory.Listener {
     static final int MAX_PENDING_ACCOUNTS = 20_000;
 
     /**
-     * A pending update of an account's last activity. {@code lost} is true if the session ended because its node
-     * failed. Every surviving node queues such an update, but only the leader commits it.
+     * An update of an account's last activity that has not been committed yet. {@code lost} is true if the session
+     * ended because its node failed. In that case every surviving node queues the update, but only the Raft leader
+     * commits it.
      */
     private record Update(LastSeen seen, boolean lost) {}
 
     private final FeatureServices services;
     private final Map<String, Update> waiting = new ConcurrentHashMap<>();
     /**
-     * When each account's last session ended, for recent logouts on any node. An entry bridges the time until the
+     * The time at which each account's last session ended, for recent logouts on any node. It answers queries until the
      * logout has been committed to the replicated table.
      */
     private final Map<String, Instant> recentLogouts = new ConcurrentHashMap<>();

@@ -50,8 +50,8 @@ final class AccountArchiveStore implements AutoCloseable {
     private static final int ROWS_PER_CHANGE = 200;
 
     /**
-     * The sequence number of a server-to-server stream, which is stored for duplicate detection, is kept for this many
-     * cleanup intervals after the stream's last message.
+     * The number of cleanup intervals for which the sequence number of an idle server-to-server stream is kept. That
+     * number is stored to detect duplicate messages.
      */
     private static final int STREAM_RETENTION_INTERVALS = 20;
 
@@ -63,12 +63,15 @@ final class AccountArchiveStore implements AutoCloseable {
     private final Map<EventLoop, ArchiveBatcher> batchers = new ConcurrentHashMap<>();
 
     /**
-     * The pending commits of offline copies that were not part of their message's own commit, keyed by the log index of
-     * the message.
+     * The commits in flight that store an offline copy of an already archived message, keyed by the log index of that
+     * message.
      */
     private final Map<Long, CompletionStage<?>> lateCopies = new ConcurrentHashMap<>();
 
-    /** The applied log index at each of the recent cleanups, oldest first. Only the cleanup task uses it. */
+    /**
+     * The index of the last applied log entry, as recorded at each recent cleanup run, oldest first. Only the cleanup
+     * task uses this queue.
+     */
     private final Queue<Long> recentIndexes = new ConcurrentLinkedQueue<>();
 
     private volatile long oldIndex;
@@ -83,7 +86,7 @@ final class AccountArchiveStore implements AutoCloseable {
         cleanUpLater(CLEANUP_INTERVAL, this::cleanUp);
     }
 
-    /** Returns whether this server process submitted the archived message to which {@code notice} belongs. */
+    /** Returns whether this server process submitted the archived message that has this routing information. */
     boolean isOwn(ArchivedMessageRoutingInfo notice) {
         return notice.submitter() == submitter;
     }
@@ -143,8 +146,8 @@ final class AccountArchiveStore implements AutoCloseable {
     /**
      * Builds the store operations that archive a message for its sender and its recipient.
      *
-     * @param offlineId the archive ID in the message's offline copy, which the recipient's record must also use; null
-     *     lets the store choose the ID
+     * @param offlineId the archive ID that the message's offline copy already carries. The recipient's archive must
+     *     store the message under the same ID. If null, the store chooses the ID.
      */
     private StoreWrite write(
             Message message,
@@ -194,9 +197,9 @@ final class AccountArchiveStore implements AutoCloseable {
     }
 
     /**
-     * Commits an offline copy of an archived message that no session of the recipient could receive when its log entry
-     * was applied. The sender's stanza is not acknowledged until this second commit has finished. Runs on the thread
-     * that applies the log.
+     * Stores an offline copy of an archived message, in a separate commit. This is needed if no session of the
+     * recipient could receive the message when its log entry was applied. The sender's stanza is not acknowledged until
+     * the copy's commit has finished. Runs on the thread that applies the log.
      */
     void addOfflineCopy(long index, BareJid account, Message message) {
         OfflineCopyStore copies = storedMessages.offlineCopies();
@@ -234,8 +237,8 @@ final class AccountArchiveStore implements AutoCloseable {
     }
 
     /**
-     * Deletes the sequence numbers that were stored for duplicate detection and whose sessions have ended. Only the
-     * Raft leader does this.
+     * Deletes the stored sequence numbers of sessions that have ended. These numbers serve only to detect duplicate
+     * messages. Only the Raft leader performs the deletion.
      */
     private void deleteEndedSenders() {
         if (tables.size(SENDERS) == 0 || services.cluster().status().role() != NodeRole.LEADER) {

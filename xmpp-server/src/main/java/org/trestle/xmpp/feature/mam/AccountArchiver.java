@@ -102,8 +102,8 @@ final class AccountArchiver implements MessageArchiver {
         if (sender.willResend()) {
             return;
         }
-        // If the sender has disconnected, it cannot be told of the failure. Route the message again once this node is
-        // back in service.
+        // If the sender has disconnected, it cannot receive an error. Instead, route the message again once this node
+        // is back in service.
         if (recipient != null && sender.isClosed() && context.router().routeWhenServing(message)) {
             return;
         }

@@ -21,8 +21,9 @@ final class ArchiveBatcher {
     private static final long PERIOD_MILLIS = 5;
 
     /**
-     * A batch of this many messages is submitted without waiting for {@link #PERIOD_MILLIS}. The value is half the
-     * number of commits that one sender may have in flight, so a fast sender fills a batch before it is paused.
+     * A batch is submitted immediately, without waiting for {@link #PERIOD_MILLIS}, once it has this many messages.
+     * Reading from a sender is paused at twice this number of commits in flight, so a fast sender can fill a batch
+     * without being paused.
      */
     private static final int FULL_BATCH_MESSAGES = 32;
 

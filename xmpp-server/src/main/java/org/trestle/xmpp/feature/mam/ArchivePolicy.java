@@ -44,7 +44,7 @@ final class ArchivePolicy {
                 && !context.isInfrastructure(account);
     }
 
-    /** Returns whether the local recipient of an archivable message archives it. */
+    /** Returns whether an archivable message is stored in the archive of its local recipient. */
     boolean recipientArchives(Message message, Jid to, Jid from, Priority sender) {
         if (!(to.bare() instanceof BareJid account) || !services.domains().test(to.domain()) || !isUser(account)) {
             return false;

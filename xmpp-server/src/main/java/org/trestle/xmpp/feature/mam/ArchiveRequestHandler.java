@@ -96,8 +96,9 @@ final class ArchiveRequestHandler implements MessageStorageHooks.Archives {
         ArchiveQuery query = parsed.query();
         queries.increment();
         if (parsed.index() == 0 && isCatchUp(query)) {
-            // Discard the offline copies before the query runs. Clients send their initial presence without waiting for
-            // the results, and would otherwise receive these messages twice.
+            // The client is catching up from its archive, so delete the offline copies of the messages that it will
+            // read. Do this before the query runs: clients send their initial presence without waiting for the results,
+            // and would then receive each message twice.
             discardOfflineCopies(account, (id, time) -> time.toEpochMilli() >= query.start());
         }
         read(
@@ -175,7 +176,7 @@ final class ArchiveRequestHandler implements MessageStorageHooks.Archives {
         });
         session.deferAckUntil(answered);
         if (request.iq().type() == Iq.Type.GET) {
-            session.pending(request.iq(), answered); // IqDispatcher already counts set requests as pending.
+            session.pending(request.iq(), answered); // Count only a get as pending; IqDispatcher counts each set.
         }
     }
 

@@ -96,8 +96,9 @@ final class ArchivedMessageListener implements StoreListener {
     }
 
     /**
-     * Finishes an archived message on the node that submitted it, so that these steps happen only once: removing data
-     * of deleted accounts, storing an offline copy if no session received the message, and notifying the listeners.
+     * Performs the follow-up work for an archived message: removes the data of accounts that were deleted in the
+     * meantime, stores an offline copy if no session received the message, and notifies the listeners. Only the node
+     * that submitted the message calls this, so the work is done once.
      */
     private void complete(AppliedMessage applied, boolean received) {
         archived.increment();

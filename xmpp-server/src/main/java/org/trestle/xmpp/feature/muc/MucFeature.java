@@ -116,7 +116,7 @@ public final class MucFeature implements Feature {
 
             @Override
             public boolean federates(String domain) {
-                return !store.hasRules(domain); // Jitsi meeting rooms do not federate.
+                return !store.hasRules(domain); // Other servers cannot reach the rooms of Jitsi Meet.
             }
 
             @Override

@@ -75,18 +75,24 @@ final class OfflineDelivery implements Directory.Listener {
         String pingId = "";
         boolean busy;
 
-        /** The keys of the messages that were sent but not confirmed. Any thread may read this field. */
+        /**
+         * The keys of the offline messages that were sent to the client but whose receipt is not yet confirmed. Any
+         * thread may read this field.
+         */
         volatile Set<String> sent = Set.of();
 
         /**
-         * The time at which the last offline message was sent. {@code count} is the number of stanzas that had been
-         * sent to the session by then.
+         * The monotonic time at which the last offline message was sent. The field {@code count} holds the total number
+         * of stanzas that the session had been sent at that time.
          */
         long since;
 
         int count;
 
-        /** Counts the scheduled confirmation checks, so that a check can tell that a newer one has superseded it. */
+        /**
+         * The number of the most recently scheduled check for the client's confirmation. A scheduled check with a
+         * different number has been superseded.
+         */
         int checks;
 
         SessionDelivery(ClientSession session) {
@@ -152,10 +158,11 @@ final class OfflineDelivery implements Directory.Listener {
     }
 
     /**
-     * Sends a session its offline messages before it receives an archived message from the replicated log, so that they
-     * stay in order. This is needed because the log delivers to a session as soon as the session directory lists it as
-     * available, which can be before the session has finished handling its initial presence. Runs on the session's
-     * event loop.
+     * Starts sending a session its offline messages just before a newer, archived message is delivered to it from the
+     * replicated log. This keeps the messages in order.
+     *
+     * <p>Normally the session's initial presence starts the offline delivery. But delivery from the log begins as soon
+     * as the session directory lists the session as available, which can be earlier. Runs on the session's event loop.
      */
     void beforeLogDelivery(ClientSession session) {
         if (session.presence() == null && !session.isRestoring()) {
@@ -185,8 +192,8 @@ final class OfflineDelivery implements Directory.Listener {
     }
 
     /**
-     * Returns whether exactly one session of the account can receive offline messages. If so, the messages are sent at
-     * once, without waiting for the commit that reserves them for that session.
+     * Returns whether exactly one session of the account can receive offline messages. With no competing session, the
+     * messages are sent at once, before the commit that reserves them for this session has finished.
      */
     private boolean isAlone(String account) {
         return directory.bindings(account).stream()
@@ -214,8 +221,8 @@ final class OfflineDelivery implements Directory.Listener {
                     .whenComplete((outcome, failed) -> session.onLoop(() -> {
                         now.busy = false;
                         if (failed == null) {
-                            // Retry the delivery even if another session reserved the offline messages first, because
-                            // that session may have ended since.
+                            // Continue the delivery whether or not this session obtained the reservation of the offline
+                            // messages. If another session obtained it first, that session may have ended since.
                             available(session);
                         } else {
                             deliveries.remove(session.id());
@@ -330,7 +337,7 @@ final class OfflineDelivery implements Directory.Listener {
         remove(session, account, now);
     }
 
-    /** Deletes the messages that the client has read. */
+    /** Deletes the offline messages whose receipt the client has confirmed. */
     private void remove(ClientSession session, String account, SessionDelivery now) {
         Set<String> read = now.sent;
         now.pingId = "";

@@ -114,8 +114,8 @@ public final class OfflineFeature implements Feature {
         }
         boolean dated = sender == null && message.child("delay", "urn:xmpp:delay") != null;
         String stanzaId = stanzaId(message, account);
-        // Recognize an archived message by its longer ID. Such a message is rerouted here if the session that it was
-        // delivered to ended before receiving it.
+        // A message that is already archived has a longer stanza ID than other messages. It arrives here if it was
+        // delivered to a session that ended before the client received it.
         boolean archived = stanzaId != null && stanzaId.length() > UNARCHIVED_ID_CHARS;
         CompletionStage<Tables.Outcome> kept = store.add(
                 account,

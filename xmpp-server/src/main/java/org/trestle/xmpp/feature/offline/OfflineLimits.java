@@ -19,8 +19,8 @@ record OfflineLimits(int messages, int bytes, long total, long inFlight) {
     static final int RESTRICTED_BYTES = 64 * 1024;
 
     /**
-     * Offline messages from anonymous users, and those from or to guests, may together use this percentage of the total
-     * offline storage.
+     * The percentage of the total offline storage that is available for messages from anonymous users and for messages
+     * from or to guests, all counted together.
      */
     static final int RESTRICTED_PERCENT = 10;
 

@@ -32,7 +32,9 @@ record OfflineMessage(Message message, Instant since, boolean dated, boolean res
      */
     private static final int RESTRICTED = 4;
 
-    /** The flag of a copy of an archived message. Earlier releases ignore it. */
+    /**
+     * The flag bit that marks an offline message which is also in the account's archive. Earlier releases ignore it.
+     */
     private static final int ARCHIVED = 8;
 
     OfflineMessage(Message message, Instant since, boolean dated) {

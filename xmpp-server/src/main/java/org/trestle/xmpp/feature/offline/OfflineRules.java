@@ -3,13 +3,13 @@ package org.trestle.xmpp.feature.offline;
 import org.trestle.xmpp.stanza.ChatStates;
 import org.trestle.xmpp.stanza.Message;
 
-/** Decides which messages are stored (XEP-0160 3). Chat states alone are not. */
+/** Decides which messages are stored offline (XEP-0160 3). A message that contains only a chat state is not stored. */
 final class OfflineRules {
 
     /** What to do with a message that no resource can receive. */
     enum Verdict {
         KEEP,
-        /** Drop it silently. */
+        /** Drop the message without returning an error. */
         FORGET,
         /** Return an error, because the sender has forbidden storage or the message is too large. */
         REFUSE

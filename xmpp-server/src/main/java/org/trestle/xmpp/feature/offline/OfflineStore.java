@@ -37,7 +37,7 @@ final class OfflineStore {
 
     private static final int ROW_OVERHEAD_BYTES = 300;
 
-    /** The messages of one account that have been submitted but not committed. */
+    /** The number and total size of one account's offline messages that have been submitted but not yet committed. */
     private record InFlight(int messages, long bytes) {
         InFlight plus(int more, long moreBytes) {
             return new InFlight(messages + more, bytes + moreBytes);
@@ -71,7 +71,10 @@ final class OfflineStore {
     // The size of each stored message, by row key. It is needed to update the totals when a row changes.
     private final Map<String, Size> sizes = new ConcurrentHashMap<>();
     private final AtomicLong total = new AtomicLong();
-    /** The bytes of stored messages, and of those in flight, that involve an anonymous user or a guest. */
+    /**
+     * The total size of the offline messages whose sender or recipient is an anonymous user or a guest. It includes the
+     * messages that are still being committed.
+     */
     private final AtomicLong temporaryBytes = new AtomicLong();
 
     private final Predicate<String> isGuest;
@@ -205,17 +208,18 @@ final class OfflineStore {
     }
 
     /**
-     * Adds a message to a change that the caller commits, if there is room for it.
+     * Adds the write that stores an offline message to {@code change}, which the caller commits. Nothing is added if a
+     * storage limit would be exceeded.
      *
-     * @return the task to run when the commit has succeeded or failed, or null if the change is unmodified
+     * @return a task that the caller must run when the commit has succeeded or failed, or null if nothing was added
      */
     @Nullable
     Runnable addTo(Change.Builder change, BareJid account, String id, OfflineMessage message) {
         byte[] value = message.encode();
         Quota quota = new Quota(account.toString(), message.restricted());
         Size size = size(quota.account(), value);
-        // Omit the offline copy if the replicated state has no room for it, because the caller's whole change would
-        // otherwise be rejected.
+        // Omit the offline copy if a storage limit is reached. If the replicated state were full, adding the copy would
+        // cause the caller's whole change to be rejected.
         if (!tables.admits(Resource.STATE_MESSAGES, Priority.ANONYMOUS) || reserve(quota, size) != Capacity.YES) {
             return null;
         }

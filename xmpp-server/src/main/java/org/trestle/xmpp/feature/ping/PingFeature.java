@@ -9,8 +9,8 @@ import org.trestle.xmpp.feature.IqRequest;
 import org.trestle.xmpp.stanza.Iq;
 
 /**
- * Answers pings to the server, and pings to an account from its own resources (XEP-0199 4.2 and 4.4). Pinging silent
- * peers (4.1) is done by each endpoint.
+ * Answers pings to the server, and pings to an account from its own resources (XEP-0199 4.2 and 4.4). Pings from the
+ * server to a silent peer (4.1) are not sent here, but by the peer's connection.
  */
 public final class PingFeature implements Feature {
     static final String NAMESPACE = "urn:xmpp:ping";

@@ -124,7 +124,8 @@ public final class PubSubFeature implements Feature {
         context.discovery()
                 .accountInfo(account ->
                         store.isAvailable() && !context.services().accounts().isTemporary(account) ? pep : null);
-        // Smack and older clients look for these features on the server instead of the account.
+        // Also announce vCards, private XML and basic publishing in the server's disco#info. Smack and older clients
+        // look for these features there instead of in the account's disco#info.
         Stream.concat(
                         STORAGE.stream(),
                         Stream.of("", "#publish", "#access-whitelist").map(suffix -> PubSubNamespaces.PUBSUB + suffix))

@@ -20,7 +20,9 @@ import org.trestle.xmpp.xml.XmlWriter;
 
 /** Handles a client's requests to enable and disable notifications (XEP-0357 5 and 6), on its event loop. */
 final class PushEnableDisableHandler {
-    /** The limit for the service, the node and the form of one registration together. */
+    /**
+     * The maximum size of one push registration in bytes, counting the service JID, the node name and the options form.
+     */
     static final int MAX_REGISTRATION_BYTES = 4096;
 
     private final FeatureContext context;

@@ -18,7 +18,7 @@ final class PushThrottle<D> {
     static final Duration INTERVAL = Duration.ofSeconds(5);
     static final int CALLS_PER_INTERVAL = 3;
 
-    /** The most devices that one node notifies within an interval. */
+    /** The maximum number of devices that one cluster node notifies within one rate limit interval. */
     static final int MAX_DEVICES = 20_000;
 
     private static final class Interval {

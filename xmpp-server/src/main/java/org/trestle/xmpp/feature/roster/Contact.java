@@ -27,7 +27,7 @@ record Contact(
         groups = List.copyOf(groups);
     }
 
-    /** Returns the record of a JID with which the account has no relation. */
+    /** Returns an empty contact record for a JID that is not in the roster and has no subscription state. */
     static Contact unknown(Jid jid) {
         return new Contact(jid, false, null, List.of(), SubscriptionState.NONE, false, null);
     }
@@ -37,12 +37,14 @@ record Contact(
         return !listed && state == SubscriptionState.NONE;
     }
 
-    /** Returns this contact as a roster item with the given name and groups. */
+    /** Returns a copy of this contact that is listed in the roster, with the given name and groups. */
     Contact listed(@Nullable String newName, List<String> newGroups) {
         return new Contact(jid, true, newName, newGroups, state, approved, request);
     }
 
-    /** Returns this contact as a roster item, keeping its name and groups. */
+    /**
+     * Returns this contact if it is listed in the roster, and otherwise a copy that is listed without a name or groups.
+     */
     Contact inRoster() {
         return listed ? this : listed(null, List.of());
     }

@@ -21,7 +21,10 @@ import org.trestle.xmpp.stanza.Presence;
  * shortly afterwards in case the leader has failed. Each update is conditional, so repeating it has no effect.
  */
 final class DeletedRosterHandler {
-    /** How long the followers wait for the leader to cancel the subscriptions. */
+    /**
+     * How long a Raft follower waits before it cancels a deleted account's subscriptions itself. The leader normally
+     * does so within this time.
+     */
     static final Duration FOLLOWER_DELAY = Duration.ofSeconds(3);
 
     private final Cluster cluster;

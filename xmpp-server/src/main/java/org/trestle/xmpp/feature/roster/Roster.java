@@ -9,8 +9,8 @@ import org.trestle.xmpp.jid.Jid;
 import org.trestle.xmpp.stanza.Presence;
 
 /**
- * The contacts of one account, in insertion order. It also carries the subscription stanzas that the account's clients
- * must receive for the change that produced this version of the roster. Immutable.
+ * The contacts of one account, in insertion order. A roster also carries the subscription stanzas that belong to its
+ * latest change, so that every node can deliver them to the account's clients. Immutable.
  */
 final class Roster {
 
@@ -27,7 +27,7 @@ final class Roster {
     private final Map<Jid, Contact> contacts;
     private final List<Notice> notices;
 
-    /** Takes ownership of the map. */
+    /** Creates a roster. The map is not copied, so the caller must not modify it afterwards. */
     Roster(Map<Jid, Contact> contacts, List<Notice> notices) {
         this.contacts = contacts;
         this.notices = List.copyOf(notices);
@@ -47,7 +47,10 @@ final class Roster {
         return notices;
     }
 
-    /** Returns a roster with the same contacts, but without the subscription stanzas of the previous change. */
+    /**
+     * Returns a roster with the same contacts, but without the subscription stanzas that its latest change attached for
+     * delivery to clients.
+     */
     Roster withoutNotices() {
         return notices.isEmpty() ? this : new Roster(contacts, List.of());
     }

@@ -9,7 +9,7 @@ import java.util.Map;
 /** Counts roster changes, pushes and refusals. */
 final class RosterMeters {
 
-    /** The limit that was exceeded. */
+    /** The roster limits that can cause a change to be refused. */
     enum Limit {
         ITEMS,
         REQUESTS,

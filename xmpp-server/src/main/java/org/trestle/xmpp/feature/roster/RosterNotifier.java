@@ -28,11 +28,11 @@ import org.trestle.xmpp.xml.Element;
 final class RosterNotifier {
 
     /**
-     * A change of one roster.
+     * The difference between two versions of a roster.
      *
-     * @param items the items to push
-     * @param gained the contacts that have gained a subscription
-     * @param lost the contacts that have lost their subscription
+     * @param items the changed items, which are sent as roster pushes
+     * @param gained the contacts that are newly subscribed to the account's presence
+     * @param lost the contacts that are no longer subscribed to the account's presence
      */
     private record Difference(
             long version, List<Roster.Notice> notices, List<Element> items, List<Jid> gained, List<Jid> lost) {}
@@ -80,8 +80,8 @@ final class RosterNotifier {
         if (now != null) {
             Difference difference = difference(old == null ? Roster.EMPTY : old.roster(), now);
             sessions.forEach(session -> session.runLater(() -> notifySession(session, difference)));
-            // Report new presence subscribers to the presence extension only on the node that hosts the account's
-            // oldest session, so that each subscriber is reported once.
+            // Report each new presence subscriber to other features, such as PEP. Only the node that hosts the
+            // account's oldest session does this, so that each subscriber is reported once.
             ClientSession first = sessions.get(0);
             if (!difference.gained.isEmpty()
                     && directory.bindings(after.key()).get(0).session().equals(first.id())) {

@@ -69,7 +69,10 @@ final class RosterRequestHandler {
         request.answer(listed(held, known == null ? null : now));
     }
 
-    /** Returns the roster items that the user sees. */
+    /**
+     * Builds the roster {@code query} element. Contacts that are not roster items, because they have only requested a
+     * subscription, are omitted.
+     */
     static Element listed(RosterStore.VersionedRoster held, @Nullable String version) {
         Element.Builder query = Element.of("query", RosterFeature.NAMESPACE).attribute("ver", version);
         for (Contact contact : held.roster().contacts()) {

@@ -32,8 +32,8 @@ final class RosterStore {
     static final int MAX_ATTEMPTS = 50;
 
     /**
-     * Computes a roster update from the current rosters of the acting account and of its contact. Both rosters are
-     * passed without the subscription stanzas that earlier changes attached to them.
+     * Computes a roster update from the current rosters of two parties: the account that requests the change, and its
+     * contact. Any subscription stanzas that earlier changes attached to these rosters have been removed.
      */
     @FunctionalInterface
     interface Plan {
@@ -151,7 +151,10 @@ final class RosterStore {
                 : commit(committer, built, draft, () -> attempt(acting, other, plan, committer, number + 1), number);
     }
 
-    /** A row to write, or the reason why it must not be written. */
+    /**
+     * A prepared write of one account's roster row. If {@code refusal} is not null, the roster must not be written, and
+     * the change is refused with that error.
+     */
     private record Write(
             BareJid account,
             byte[] value,

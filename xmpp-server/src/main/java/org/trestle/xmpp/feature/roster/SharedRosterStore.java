@@ -28,7 +28,10 @@ public final class SharedRosterStore {
     /** A contact that an account should have. {@code name} is empty if the contact has no display name. */
     public record SharedContact(String name, List<String> groups) {}
 
-    /** The name and groups that shared groups have added to one roster item, and the item's state before that. */
+    /**
+     * Records what shared groups have added to one roster item, so that it can be undone: the name and groups that were
+     * added, and whether the item existed and which subscription state it had before.
+     */
     private record Grant(String name, List<String> groups, boolean wasListed, SubscriptionState formerState) {}
 
     private final Tables tables;
@@ -135,7 +138,8 @@ public final class SharedRosterStore {
     }
 
     /**
-     * Returns the subscriptions that existed before a shared group added the contact and have not been cancelled since.
+     * Returns the subscription state that remains when a contact is no longer shared. A subscription remains only if it
+     * existed before the contact was shared and still exists.
      */
     private static SubscriptionState remaining(Contact contact, Grant grant) {
         return SubscriptionState.NONE

@@ -31,8 +31,8 @@ public record SubscriptionCleaner(Tables tables, Executor executor) {
     /**
      * Cancels all subscriptions with the deleted accounts and call bridges.
      *
-     * @param names strings that are used to skip unaffected rows; every JID that {@code deleted} matches must contain
-     *     one of them
+     * @param names the names of the deleted accounts and call bridges. A roster row that contains none of these strings
+     *     may be skipped, so every JID that {@code deleted} matches must contain one of them.
      * @param deleted tests whether a bare JID belongs to a deleted account or call bridge; it is evaluated again each
      *     time a row is read
      */

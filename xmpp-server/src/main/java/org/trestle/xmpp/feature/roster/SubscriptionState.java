@@ -36,7 +36,7 @@ enum SubscriptionState {
         return from;
     }
 
-    /** Returns whether the account's subscription request is pending. */
+    /** Returns whether the account has sent the contact a subscription request that is still pending. */
     boolean out() {
         return out;
     }

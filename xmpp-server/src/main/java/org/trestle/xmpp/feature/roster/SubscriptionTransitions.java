@@ -27,14 +27,14 @@ final class SubscriptionTransitions {
 
     private SubscriptionTransitions() {}
 
-    /** Applies a stanza from a contact to the account's roster. */
+    /** Applies a subscription stanza from a contact to the account's roster. */
     static Received received(Roster roster, Jid from, Presence.Type type, SubscriptionContent content) {
         Step step = inbound(roster.contact(from), type, content);
         Roster next = roster.with(step.contact());
         return new Received(step.forwarded() ? next.with(new Roster.Notice(type, from, content)) : next, step.answer());
     }
 
-    /** Applies a stanza that one of the account's clients sends (A.2). */
+    /** Computes the effect of a subscription stanza that one of the account's clients sends (RFC 6121 A.2). */
     static Step outbound(Contact contact, Presence.Type type) {
         SubscriptionState state = contact.state();
         return switch (type) {
@@ -60,7 +60,7 @@ final class SubscriptionTransitions {
         return new Step(state.from() ? contact : contact.inRoster().approved(true), false, null);
     }
 
-    /** Applies a stanza that the contact sends (A.3). */
+    /** Computes the effect of a subscription stanza that the contact sends (RFC 6121 A.3). */
     static Step inbound(Contact contact, Presence.Type type, SubscriptionContent content) {
         SubscriptionState state = contact.state();
         return switch (type) {

@@ -42,7 +42,10 @@ final class UnguessableIds {
         buffer.used += BYTES;
     }
 
-    /** Writes an ID that depends only on its inputs. It is as hard to guess as {@code secret}, and does not reveal it. */
+    /**
+     * Derives an ID from {@code secret} and {@code content}, and writes it into {@code out} at offset {@code at}. The
+     * same inputs always give the same ID. The ID is as hard to guess as the secret, and does not reveal it.
+     */
     static void derive(String secret, byte[] content, byte[] out, int at) {
         try {
             MessageDigest sha256 = MessageDigest.getInstance("SHA-256");

@@ -8,7 +8,7 @@ import java.util.Locale;
  * @param description worded for the operator; it may contain internal addresses
  */
 public record ConnectionStepResult(Kind kind, boolean success, String description) {
-    /** The steps, in the order in which they happen. */
+    /** The steps of establishing an outbound connection, in the order in which they happen. */
     public enum Kind {
         DNS("its address cannot be looked up at the moment", true),
         ADDRESS("it has no server at a permitted address", false),

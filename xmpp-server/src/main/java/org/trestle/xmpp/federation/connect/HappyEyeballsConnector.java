@@ -37,8 +37,10 @@ final class HappyEyeballsConnector {
     private boolean finished;
 
     /**
-     * @param remaining the addresses to try; an address is removed from this list when its attempt fails or wins the
-     *     race
+     * Creates the connector.
+     *
+     * @param remaining the addresses to try. An address is removed from this list when the attempt to connect to it
+     *     fails, or is the first to succeed.
      */
     HappyEyeballsConnector(
             ConnectionContext context,

@@ -22,7 +22,7 @@ public final class InboundNegotiation implements ServerConnection.Handler {
     private static final Duration TIMEOUT = Duration.ofSeconds(30);
     private static final String MANAGEMENT = "<sm xmlns='" + Namespaces.STREAM_MANAGEMENT + "'/>";
 
-    /** Receives the outcome. */
+    /** Receives the outcome of the negotiation with a connecting server. */
     public interface Listener {
         /** The listener must replace the connection's handler or close the connection before it returns. */
         void established(EstablishedStream stream, DialbackResponder dialback);
@@ -38,7 +38,8 @@ public final class InboundNegotiation implements ServerConnection.Handler {
     private @Nullable DialbackResponder dialback;
 
     /**
-     * The domains in the stream header, or null unless the peer's certificate is valid for the domain that it claims.
+     * The pair of domains from the stream header. It is set only if the peer's certificate is valid for the domain that
+     * the peer claims, and is null otherwise.
      */
     private @Nullable DomainPair certified;
 
@@ -181,6 +182,7 @@ public final class InboundNegotiation implements ServerConnection.Handler {
 
     @Override
     public void closed(String reason) {
-        // A stream that ends here is normal: a peer that verifies a dialback key never authenticates.
+        // Nothing is reported. It is normal for a stream to close before authentication, because a peer that only
+        // verifies a dialback key never authenticates.
     }
 }

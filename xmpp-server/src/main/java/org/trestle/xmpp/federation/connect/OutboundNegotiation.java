@@ -238,8 +238,9 @@ final class OutboundNegotiation implements ServerConnection.Handler {
                         .noneMatch(error::startsWith);
         Kind kind = refused ? Kind.AUTHENTICATION : state.compareTo(State.ENCRYPTED) <= 0 ? Kind.TLS : Kind.STREAM;
         state = State.FINISHED;
-        // A refused SASL EXTERNAL is retried with dialback. Report it as an early step (TLS), because the failure of
-        // the latest step is shown as the cause, and that should be a failure of the retry.
+        // If the peer refused SASL EXTERNAL, the connection is retried with dialback. The user is shown the failure of
+        // the step that got furthest. Report the refusal as a failure of the early TLS step, so that a failure of the
+        // dialback retry takes precedence.
         result.step(
                 refusedExternal
                         ? ConnectionStepResult.failed(Kind.TLS, "SASL EXTERNAL failed: " + reason + "; trying dialback")

@@ -13,7 +13,11 @@ public sealed interface AdmissionResult {
     record Admitted(String jid, String name, String instance, String nickname, String ticket)
             implements AdmissionResult {}
 
-    /** @param detail the exact cause, for the log only */
+    /**
+     * The request to join the call was denied.
+     *
+     * @param detail the exact cause, which is only logged and not shown to the requester
+     */
     record Denied(Reason reason, String detail) implements AdmissionResult {}
 
     /** The reasons for a denial. A requester without valid credentials is only ever told {@link #CREDENTIALS}. */

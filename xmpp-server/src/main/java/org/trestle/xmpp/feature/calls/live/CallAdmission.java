@@ -64,7 +64,10 @@ public final class CallAdmission {
         return policy.get();
     }
 
-    /** Returns whether any space exists. If so, a wrong call ID may be an attempt to guess the ID of a space. */
+    /**
+     * Returns whether any space (permanent call address) exists. If one does, a request with a wrong call ID may be an
+     * attempt to guess a valid one.
+     */
     public boolean hasSpaces() {
         return !spaces.isEmpty();
     }
@@ -118,8 +121,9 @@ public final class CallAdmission {
     }
 
     /**
-     * Issues a new admission ticket for the same call, valid at the bridge that hosts the call now. The old ticket must
-     * be unexpired, or of the kind {@link Kind#RECEIPT}, whose expiry is ignored.
+     * Exchanges an admission ticket for a new ticket to the same call. The new ticket is valid at the call bridge that
+     * now hosts the call. An expired ticket is refused, unless it is a {@link Kind#RECEIPT}, which proves that the
+     * participant has entered the call before.
      *
      * @param account the bare JID of the authenticated requester
      */

@@ -90,8 +90,8 @@ public record LiveCall(
         if (value.equals(members)) {
             return this;
         }
-        // If the call is locked, add the reported participants to those who may rejoin. The bridge's report of a
-        // participant who entered just before the lock can arrive after the lock.
+        // If the call is locked, allow all participants in the bridge's report to rejoin later. This covers a
+        // participant who entered just before the call was locked, but was reported only afterwards.
         List<String> present = locked ? withAccountsOf(value) : List.of();
         return new LiveCall(
                 id, space, bridge, started, now, locked, Math.max(peak, value.size()), value, removed, present);

@@ -38,7 +38,10 @@ public final class SpaceHostStore {
                 : SpaceHostingBridge.decode(row.value());
     }
 
-    /** Records a bridge. Nothing is committed if its row is already up to date. */
+    /**
+     * Records that a call bridge is available to host calls. Nothing is committed if the bridge's row is already up to
+     * date.
+     */
     public CompletionStage<?> register(SpaceHostingBridge host) {
         Row row = cluster.tables().get(TABLE, host.domain());
         return row != null && SpaceHostingBridge.decode(row.value()).equals(host)

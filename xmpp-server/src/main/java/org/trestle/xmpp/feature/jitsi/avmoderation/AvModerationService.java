@@ -83,8 +83,8 @@ public final class AvModerationService implements JitsiService {
     }
 
     /**
-     * Allows a moderator to unmute every media type that is being moderated. This also applies to a participant who
-     * becomes a moderator after joining.
+     * Adds a moderator to the participants who may unmute, for each media type that is being moderated. This is also
+     * done when a participant is promoted to moderator after joining.
      */
     private void approve(BareJid room, Occupant moderator) {
         Map<String, @Nullable Object> now = data().get(room);

@@ -52,8 +52,8 @@ record BreakoutRoomList(Map<BareJid, String> names, int counter) {
     }
 
     /**
-     * Generates the JID of a new breakout room. A random prefix makes the JID unguessable, and the rest contains the
-     * meeting's name, so that every node can derive the main room from it.
+     * Generates the JID of a new breakout room by adding a random prefix to {@code companion}, which contains the
+     * meeting's name. The prefix makes the JID unguessable, and the name lets every node find the main room.
      */
     static BareJid room(BareJid companion) {
         return BareJid.of(UUID.randomUUID() + "_" + companion);

@@ -77,7 +77,7 @@ public final class FileSharingService implements JitsiService {
 
     private void changed(BareJid room, Map<String, @Nullable Object> before, Map<String, @Nullable Object> after) {
         if (!(after.get(BY) instanceof String by)) {
-            return; // The row was deleted because the meeting has ended.
+            return; // There is nothing to announce: the file list was deleted because the meeting has ended.
         }
         Predicate<Occupant> others = each -> !each.nick().equals(by);
         Map<String, @Nullable Object> gone = files(before);

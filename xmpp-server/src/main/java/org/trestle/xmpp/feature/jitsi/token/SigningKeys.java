@@ -22,8 +22,8 @@ public record SigningKeys(List<SigningKey> keys) {
     private static final int MAX_KEYS = 100;
 
     /**
-     * Matches text that begins like JSON. A lone opening bracket or brace also matches, because it is the first line of
-     * indented JSON.
+     * Matches text that looks like the start of a JSON document. A single opening bracket or brace also matches,
+     * because pretty-printed JSON has nothing else on its first line.
      */
     private static final Pattern JSON = Pattern.compile("(?s)(\\[\\s*)?\\{\\s*([\"“].*|})?|\\[\\s*]?");
 

@@ -33,9 +33,10 @@ public record TokenRoomRules(
         Rooms rooms)
         implements RoomRules {
     /**
-     * A meeting, with the value that a token must contain to be valid for it.
+     * A meeting room, and the {@code sub} claim that a token needs in order to be valid for that meeting.
      *
-     * @param subject the value that the claim {@code sub} must have: the tenant, or the domain if there is no tenant
+     * @param subject the required {@code sub} claim: the meeting's tenant, or the installation's domain if there is no
+     *     tenant
      */
     public record Meeting(BareJid room, String subject) {}
 

@@ -72,10 +72,10 @@ final class StoredRoomArchive {
     }
 
     /**
-     * Scans the archive for the messages of one real JID. A message matches only if the reader may see its sender's
-     * real JID.
+     * Scans the archive, page by page, for the messages that the real JID {@code sender} has sent. A message matches
+     * only if the requester may see its sender's real JID.
      *
-     * @param position the last record of the previous page, in the direction of paging
+     * @param position the ID of the last record that has been scanned so far, or null for the first page
      */
     private CompletionStage<ArchivePage> scan(ArchiveQuery wanted, Jid sender, @Nullable String position, int pages) {
         boolean backwards = wanted.fromEnd();

@@ -50,8 +50,8 @@ final class JoinAdmission {
     /**
      * The limits on concurrent joins.
      *
-     * @param stanzas the total weight of the joins in progress
-     * @param bytes the heap for the requests that wait or are in progress
+     * @param stanzas the maximum total cost of the joins in progress, measured in stanzas
+     * @param bytes the maximum heap usage of the join requests that are queued or in progress
      */
     record Limits(long stanzas, long bytes) {
         static Limits ofThisNode() {
@@ -117,9 +117,9 @@ final class JoinAdmission {
      * Queues a join. The returned stage completes, on any thread, with true when the join may start or with false if it
      * is refused.
      *
-     * @param footprint the heap that the request occupies
-     * @param finished the caller must complete this stage when the join has been processed or refused, and not before
-     *     the returned stage has completed
+     * @param footprint the heap usage of the join request in bytes
+     * @param finished tells this class that the join has been processed or refused. The caller must complete it, but
+     *     only after the returned stage has completed.
      */
     CompletionStage<Boolean> request(BareJid address, Priority priority, int footprint, CompletionStage<?> finished) {
         if (priority == Priority.RESERVED) {

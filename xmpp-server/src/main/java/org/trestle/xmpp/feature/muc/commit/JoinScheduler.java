@@ -31,8 +31,8 @@ public final class JoinScheduler {
     private static final int HUGE_OCCUPANTS = 200;
 
     /**
-     * The longest delay before a finished join stops counting against the limit for concurrent joins. The task that
-     * does this is queued behind the join's own presence broadcast.
+     * The maximum time for which a committed join still counts against the limit for concurrent joins. Within this
+     * time, the join counts until its presence broadcast has been written.
      */
     private static final int RELEASE_MILLIS = 20;
 
@@ -47,7 +47,11 @@ public final class JoinScheduler {
     private final Timers timers;
     private final JoinAdmission admission;
 
-    /** @param deliveries the queues through which rooms' stanzas reach the event loops */
+    /**
+     * Creates the scheduler.
+     *
+     * @param deliveries the queues that pass the stanzas of rooms to the recipients' event loops
+     */
     public JoinScheduler(RoomStore store, RoomBatcher deliveries, Timers timers, MeterRegistry registry) {
         this.store = store;
         this.deliveries = deliveries;
@@ -79,7 +83,8 @@ public final class JoinScheduler {
                 .toCompletableFuture();
         Runnable unlessClosed = () -> {
             if (sender.isClosed()) {
-                // Skip the join: the sender's session has ended, so its occupant would never be removed.
+                // Skip the join, because the sender's session has ended. If the session were added to the room now,
+                // nothing would remove it again.
                 completed.complete(null);
             } else {
                 attempt.run();
@@ -120,7 +125,7 @@ public final class JoinScheduler {
             return;
         }
         // Keep counting this join against the limit for concurrent joins until its presence broadcast has been written.
-        // A slow event loop thereby slows down further joins.
+        // If the event loop falls behind with writing, further joins then have to wait.
         completed.thenRun(() -> deliveries.within(sender.loop(), RELEASE_MILLIS, () -> released.complete(null)));
         int period = live.occupants().size() < HUGE_OCCUPANTS ? LARGE_ROOM_PERIOD_MILLIS : HUGE_PERIOD_MILLIS;
         sender.loop().schedule(later, period - timers.now().toEpochMilli() % period, TimeUnit.MILLISECONDS);

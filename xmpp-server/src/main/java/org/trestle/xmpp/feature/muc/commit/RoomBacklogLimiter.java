@@ -65,9 +65,10 @@ public final class RoomBacklogLimiter {
             return;
         }
         if (stanza instanceof Presence presence && presence.type() == Presence.Type.UNAVAILABLE) {
-            // A client would not notice that its request to leave a room was refused, so unavailable presence may also
-            // use the memory that is reserved for the highest priority. If that memory is used up too and the sender
-            // has a large backlog, end the sender's session, which removes it from all rooms.
+            // Avoid refusing a request to leave a room, because the client would not notice the refusal. Unavailable
+            // presence may therefore use the memory that is reserved for the highest priority. If that memory is
+            // exhausted and the sender has a large backlog, end the sender's session instead. This also removes the
+            // sender from all rooms.
             if (budget.admits(weight, Priority.RESERVED)
                     || waiting <= GUARANTEED_LEAVING_BYTES
                     || sender.priority() == Priority.RESERVED) {

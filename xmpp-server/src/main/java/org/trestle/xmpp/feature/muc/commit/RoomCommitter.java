@@ -107,7 +107,7 @@ public final class RoomCommitter {
         enqueue(stanza, sender, decision, awaitAllNodes, this::catchUp);
     }
 
-    /** Starts the first attempt of a change. */
+    /** A callback that makes the first attempt to compute and commit a change of a room. */
     private interface FirstAttempt {
         void run(Stanza stanza, Endpoint sender, Decision decision, Runnable done, CompletableFuture<Void> completed);
     }

@@ -40,13 +40,17 @@ public final class RoomBatcher {
     private final Consumer<Runnable> batchRunner;
     private final Map<EventLoop, LoopQueue> queues = new ConcurrentHashMap<>();
 
-    /** @param batchRunner wraps the execution of each batch */
+    /**
+     * Creates the batcher.
+     *
+     * @param batchRunner is called with each batch, and must run it
+     */
     public RoomBatcher(LongSupplier nanos, Consumer<Runnable> batchRunner) {
         this.nanos = nanos;
         this.batchRunner = batchRunner;
     }
 
-    /** Appends a task to the loop's queue. It runs with the next batch, which the caller must schedule. */
+    /** Appends a task to the event loop's queue. The task runs with the next batch, which the caller must schedule. */
     public void add(EventLoop loop, Runnable task) {
         add(loop, task, 1);
     }
@@ -73,19 +77,19 @@ public final class RoomBatcher {
         queue.scheduleWithin(millis);
     }
 
-    /** Appends a task and runs the queue without delay. */
+    /** Appends a task to the event loop's queue, and schedules all queued tasks to run without delay. */
     void now(EventLoop loop, Runnable task) {
         queue(loop).waiting.add(task);
         runNow(loop);
     }
 
-    /** Runs the loop's queue without delay. */
+    /** Schedules the tasks that are queued for this event loop to run without delay. */
     void runNow(EventLoop loop) {
         LoopQueue queue = queue(loop);
         queue.after(0, queue);
     }
 
-    /** Runs all queued tasks. Must be called on that loop. */
+    /** Runs all tasks that are queued for the event loop. Must be called on that event loop. */
     public void flush(EventLoop loop) {
         LoopQueue queue = queue(loop);
         if (!queue.waiting.isEmpty()) {
@@ -170,7 +174,7 @@ public final class RoomBatcher {
 
         void flush() {
             while (runNext()) {
-                // Each call runs one task.
+                // The loop condition does the work: each call of runNext runs one task.
             }
         }
 

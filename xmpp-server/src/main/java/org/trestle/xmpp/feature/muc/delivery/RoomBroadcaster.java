@@ -107,7 +107,7 @@ public final class RoomBroadcaster {
         }
     }
 
-    // Handlers of message events.
+    // The following methods handle message events.
 
     private void groupMessage(LiveRoom live, GroupMessage groupMessage, Row row, int number, String archiveId) {
         if (!live.recordMessage(groupMessage, number)) {
@@ -117,8 +117,8 @@ public final class RoomBroadcaster {
         }
         Occupant occupant = groupMessage.nick().isEmpty() ? null : live.occupantOf(groupMessage.session());
         boolean permitted = groupMessage.nick().isEmpty() || groupMessage.mayBeSentBy(occupant);
-        // Remove a message that its sender was not permitted to send from the archive. A history row without a session
-        // was restored from a backup, and stays in the archive.
+        // If the sender was not permitted to send the message, hide it from the history and remove it from the archive.
+        // Exception: a message without a sender session was restored from a backup, and stays in the archive.
         if (!permitted
                 && store.rejectedMessages().hideIfCertain(live, row, groupMessage)
                 && !groupMessage.session().isEmpty()) {
@@ -162,7 +162,7 @@ public final class RoomBroadcaster {
         return text.isEmpty() ? null : text;
     }
 
-    // Handlers of presence events.
+    // The following methods handle presence events.
 
     /**
      * Sends a joining occupant the presence of the others, its self-presence, the history and the subject, in that
@@ -380,7 +380,8 @@ public final class RoomBroadcaster {
         boolean open = room != null && room.config().nonAnonymous();
         FullJid from = live.occupantJid(occupant.nick());
         Element id = room == null ? null : OccupantIds.element(room.occupantId(occupant.jid()));
-        // The payloads for the occupant itself, for those who may see its JID, and for all others.
+        // The three variants of the presence payload: for the occupant itself, for recipients who may see its real JID,
+        // and for all other recipients.
         @Nullable Payload[] payloads = new Payload[3];
         RoomRules rules = store.rules(live);
         return to -> {

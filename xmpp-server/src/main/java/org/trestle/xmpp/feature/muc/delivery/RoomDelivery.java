@@ -26,9 +26,9 @@ import org.trestle.xmpp.stanza.Stanza;
  */
 final class RoomDelivery {
     /**
-     * The size of the range of position numbers that each event of a log entry gets. A stanza is identified by its
-     * position within its log entry (see {@code LogPosition}). The range is large enough for all stanzas that one event
-     * sends to one recipient.
+     * The number of stanza positions that are reserved for each event of a log entry. A delivered stanza is identified
+     * by its log entry and its position within that entry (see {@code LogPosition}). This number exceeds the number of
+     * stanzas that one event can send to one recipient.
      */
     private static final int POSITIONS_PER_EVENT = 1 << 16;
 
@@ -39,8 +39,8 @@ final class RoomDelivery {
     private static final int MIN_BATCHED_RECIPIENTS = 8;
 
     /**
-     * The milliseconds between two batched writes. This is slightly less than the interval between the log entries of a
-     * large room.
+     * The interval in milliseconds at which batched stanzas are written to their recipients. It is slightly shorter
+     * than the interval at which a large room commits its messages.
      */
     private static final int BATCH_PERIOD_MILLIS = 15;
 
@@ -82,11 +82,13 @@ final class RoomDelivery {
         /** The stanzas are delivered together with those of the other events in the same log entry. */
         WITH_ENTRY,
         /**
-         * The stanzas are delivered together with those of the same log entry and, if there are many recipients, of the
-         * following entries.
+         * The stanzas are batched with the other stanzas of the same log entry. If they have many recipients, they may
+         * also be batched with the stanzas of the next log entries.
          */
         SOON,
-        /** The stanzas may wait briefly, so that they are delivered together with those of the following joins. */
+        /**
+         * The stanzas of a join may be delayed briefly, so that they are batched with the stanzas of subsequent joins.
+         */
         WITH_OTHERS
     }
 
@@ -94,9 +96,11 @@ final class RoomDelivery {
      * The recipients of a room's events on this node.
      *
      * @param of all occupants of the room
-     * @param changes the {@link Endpoints#modificationCount} at which this value was computed
+     * @param changes the value of {@link Endpoints#modificationCount} when this record was computed, which shows
+     *     whether the record is out of date
      * @param here the occupants that are connected to this node, by event loop
-     * @param replicated the occupants whose session replicas this node holds, and those of other servers
+     * @param replicated the occupants for whose sessions this node holds a replica, and the occupants from other
+     *     servers
      */
     private record Audience(
             Collection<Occupant> of, long changes, Map<EventLoop, List<Recipient>> here, List<Occupant> replicated) {}
@@ -109,9 +113,9 @@ final class RoomDelivery {
     private final Set<EventLoop> waiting = new HashSet<>();
 
     /**
-     * The event loops for which the current log entry has queued presence updates, or messages of small rooms. These
-     * loops are woken only after the whole entry has been applied. All stanzas of the entry then need just one write
-     * per recipient and one replication frame to the standby node.
+     * The event loops that must run their queued stanzas as soon as the current log entry has been applied. These
+     * stanzas are presence updates, or messages of small rooms. Waiting for the end of the entry lets its stanzas share
+     * one write per recipient, and one replication frame to the standby node.
      */
     private final Set<EventLoop> due = new HashSet<>();
 
@@ -152,7 +156,10 @@ final class RoomDelivery {
         author = occupant == null ? null : occupant.jid();
     }
 
-    /** Schedules the queued batches, because no further log entries are ready to be applied. */
+    /**
+     * Schedules the queued stanzas for delivery on their event loops. Called when no further log entry is ready to be
+     * applied.
+     */
     void settled() {
         closeBatches();
         waiting.forEach(loop -> batcher.schedule(loop, BATCH_PERIOD_MILLIS));

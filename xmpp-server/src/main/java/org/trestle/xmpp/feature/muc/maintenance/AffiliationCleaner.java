@@ -70,9 +70,9 @@ public record AffiliationCleaner(Tables tables, Executor executor) {
     }
 
     /**
-     * Replaces the deleted creator of a room with the room's own JID, so that the room's memory counts against no
-     * account's quota. A new account with the same name is then not charged for the room. It also keeps
-     * {@link RoomCleanup} from treating the room as one that an anonymous user created.
+     * Records the room's own JID as its creator, because the creator's account has been deleted. The room's memory then
+     * counts against no account's quota, not even that of a new account with the same name. The entry also prevents
+     * {@link RoomCleanup} from treating the room as created by an anonymous user.
      */
     private CompletionStage<Void> chargeToItself(String address) {
         Change.Builder change = Change.of();

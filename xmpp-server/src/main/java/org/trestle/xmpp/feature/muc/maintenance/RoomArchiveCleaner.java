@@ -73,8 +73,8 @@ public final class RoomArchiveCleaner {
     }
 
     private void delete() {
-        // Postpone the deletion while this node is out of service. It may be replaying old log entries, in which a room
-        // ended that has since been restored.
+        // Postpone deleting archives while this node is out of service. The node may be replaying old log entries, so a
+        // room that appears to have ended may be restored by a later entry.
         if (!services.cluster().serving()) {
             next(DELAY);
             return;

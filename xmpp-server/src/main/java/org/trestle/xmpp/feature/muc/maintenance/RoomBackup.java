@@ -24,8 +24,8 @@ import org.trestle.xmpp.feature.muc.store.RoomStore;
 import org.trestle.xmpp.feature.muc.store.RoomUpdate;
 
 /**
- * Saves rooms in a backup and restores them. Only persistent rooms are included. A rollback to a backup does not change
- * live state: temporary rooms, meetings, occupants, and the subject and history of a room that still exists.
+ * Saves persistent rooms in a backup and restores them. A rollback to a backup does not restore temporary rooms,
+ * meetings or occupants. A room that still exists also keeps its current subject and history.
  */
 public final class RoomBackup {
     /** The table with one row for each room. */
@@ -87,7 +87,10 @@ public final class RoomBackup {
         return row.table().equals(RoomStore.EVENTS) && row.key().endsWith("/" + RoomStore.TRANSIENT_SUFFIX);
     }
 
-    /** Adds a row of a room table from a backup. Backups of earlier releases also contain temporary rooms. */
+    /**
+     * Adds a row from a backup to the set of rows to restore. Temporary rooms, which backups of earlier releases
+     * contain, are skipped.
+     */
     public void add(Row saved) {
         if (!saved.table().equals(ROOMS)) {
             if (!isTransient(saved)) {
@@ -180,8 +183,8 @@ public final class RoomBackup {
     }
 
     /**
-     * Returns a room in its rolled-back state. A room that the backup does not contain becomes temporary, so it lasts
-     * until its occupants have left.
+     * Returns the state that an existing room has after the rollback. If the backup does not contain the room, the room
+     * is made temporary, so that it is deleted when its occupants have left.
      */
     private Room rolledBack(String address, Room current) {
         Row row = savedRooms.get(address);

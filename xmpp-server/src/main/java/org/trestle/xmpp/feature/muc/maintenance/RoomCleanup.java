@@ -94,8 +94,8 @@ public final class RoomCleanup implements AutoCloseable {
                 && !went.extraXml().isEmpty()) {
             live.destroyNotice(went.extraXml());
         }
-        // Delay the check, because the node that destroyed the room is about to delete the room's last event row
-        // itself. After that there is usually nothing left to clean up.
+        // Delay the cleanup of the destroyed room. The node that destroyed it is about to delete its last row, and then
+        // there is usually nothing left to clean up.
         enqueue(List.of(live.address().toString()), CONFLICT_DELAY);
     }
 
@@ -230,8 +230,8 @@ public final class RoomCleanup implements AutoCloseable {
         ledger.review(address);
         Change.Builder change = Change.of();
         if (store.isAbandoned(live)) {
-            // Delete the empty room. This is safe against a concurrent join, which also writes the room's row, so only
-            // one of the two changes is applied.
+            // Delete the empty room. A concurrent join also writes the room's row, so it conflicts with this deletion
+            // and only one of the two changes is applied.
             store.delete(change, live, room);
             store.publish(change, live, List.of());
             return change.build();
@@ -253,8 +253,8 @@ public final class RoomCleanup implements AutoCloseable {
     }
 
     /**
-     * Removes the affiliations of ended anonymous sessions, and makes a room temporary if it belongs only to anonymous
-     * users.
+     * Returns the room without the affiliations of anonymous users whose sessions have ended. A persistent room that
+     * belongs only to anonymous users is also made temporary.
      */
     private Room withoutAnonymousLeftovers(String address, Room room) {
         List<String> ended = room.affiliations().keySet().stream()

@@ -91,8 +91,8 @@ public final class RoomMemoryReclaimer {
     private void pass(RoomMemoryPool pool) {
         List<CompletableFuture<?>> commits = new ArrayList<>();
         try {
-            // Free nothing until all nodes support resource limits. The memory limit for rooms is temporarily lower
-            // during a rolling upgrade, and that must not cause data to be discarded.
+            // Do not free memory until all nodes run a release with resource limits. During a rolling upgrade the
+            // memory limit for rooms is temporarily lower, which is no reason to discard data.
             if (cluster.serving() && cluster.level() >= Cluster.RESOURCE_LIMITS) {
                 changes(pool)
                         .forEach(change -> commits.add(writer.commit(change).toCompletableFuture()));
@@ -138,7 +138,8 @@ public final class RoomMemoryReclaimer {
      * message of the room that has the largest remaining history.
      */
     private List<Row> historyToDrop(Map<RowId, Charge> charges, long excess) {
-        // The rank of a message is the total size of that message and all newer messages in its room.
+        // Messages are deleted in descending order of rank. The rank of a message is its own size plus the size of all
+        // newer messages in its room.
         record Ranked(Row row, long bytes, long rank) {}
         List<Ranked> messages = new ArrayList<>();
         charges.forEach((id, charge) -> {
@@ -198,9 +199,9 @@ public final class RoomMemoryReclaimer {
     }
 
     /**
-     * Returns the changes that remove a user from all rooms, given the rows that count against the user's quota. If the
-     * user is in no room, the changes instead destroy the temporary rooms that the user created, except those in which
-     * a registered user is present.
+     * Returns the changes that free the room memory of one user. {@code rows} are the rows that count against the
+     * user's quota. Normally the changes remove the user from all rooms. If the user is in no room, they destroy the
+     * temporary rooms that the user created. A room in which a registered user is present is never destroyed.
      */
     private List<Change> evict(List<RowId> rows) {
         List<Change> leaves = new ArrayList<>();

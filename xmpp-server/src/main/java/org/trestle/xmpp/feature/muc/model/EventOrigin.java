@@ -28,7 +28,10 @@ public record EventOrigin(String session, String id, int number) {
         return id == null || id.length() > MAX_ID_CHARS || presence.isError() ? NONE : new EventOrigin(session, id, 0);
     }
 
-    /** Returns the stanza for one recipient. The sender of a presence gets it back with its original ID. */
+    /**
+     * Returns the stanza to deliver to the occupant {@code to}. If the stanza is the occupant's own presence, it gets
+     * the ID with which the occupant sent it. Any other stanza is returned unchanged.
+     */
     public @Nullable Stanza reflected(@Nullable Stanza stanza, Occupant to) {
         return stanza instanceof Presence own && to.session().equals(session)
                 ? new Presence(own.type(), own.to(), own.from(), id, null, own.content())

@@ -4,8 +4,9 @@ import java.util.List;
 
 /**
  * The contents of the replicated row that carries a room's events to all nodes. The encoding has four parts: the
- * events, the fields that {@link HistoryEntry} adds, the origin, and the archive ID of a message. A row may end after
- * any part, and a node reads only the parts that its release knows.
+ * events, the additional fields of a {@link HistoryEntry}, the {@link EventOrigin} (which stanza caused the events),
+ * and the archive ID of a message. Trailing parts may be missing, and a node ignores the parts that its release does
+ * not know.
  */
 public record EventRow(List<RoomEvent> events, EventOrigin origin, String archiveId) {
 

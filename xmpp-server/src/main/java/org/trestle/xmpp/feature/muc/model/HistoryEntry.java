@@ -29,8 +29,10 @@ public record HistoryEntry(
     }
     /**
      * The placeholder that replaces a retracted message in the archive; {@code version} is the log index of that
-     * message. It is stored inside the history row of the retraction. A row of its own would be broadcast to all
-     * occupants, and would sort as the newest message.
+     * message.
+     *
+     * <p>A tombstone is stored inside the history row of the retraction notice. It has no row of its own, because every
+     * new history row is broadcast to all occupants and sorts as the newest message.
      */
     public record Tombstone(long version, String id, HistoryEntry remains) {}
 
@@ -64,7 +66,7 @@ public record HistoryEntry(
         return encode(EventOrigin.NONE);
     }
 
-    /** Encodes the entry so that {@link EventRow} can also decode it. */
+    /** Encodes the entry as a history row. The encoding is also a valid {@link EventRow}. */
     public byte[] encode(EventOrigin origin) {
         return RoomEvent.FORMAT.write(out -> {
             RoomEvent.writeAll(List.of(message), out);

@@ -67,15 +67,18 @@ public final class LiveRoom {
     }
 
     /**
-     * Removes the sessions that do not match {@code known} from the set of sessions that were removed from the room.
-     * The caller matches the sessions that are on this node or have a replica here, because only those can send stanzas
+     * Prunes the set of sessions that were expelled from the room, keeping only those that match {@code known}. The
+     * caller keeps the sessions that this node hosts or holds a replica of, because no other session can send stanzas
      * through this node.
      */
     public void retainExpelled(Predicate<String> known) {
         expelled.removeIf(known.negate());
     }
 
-    /** Returns the {@code destroy} element for the occupants that have not yet been removed from a destroyed room. */
+    /**
+     * Returns the {@code destroy} element if this room has been destroyed, and otherwise null. The element is sent to
+     * the occupants that still have to be removed from the room.
+     */
     public @Nullable String destroyNotice() {
         return room == null ? destroyNotice : null;
     }
@@ -144,8 +147,8 @@ public final class LiveRoom {
     }
 
     /**
-     * Clears the pending visibility change of a nickname, because its presence is about to be broadcast. Returns
-     * whether there was one.
+     * Marks the nickname's change between visible and hidden as handled, because its presence is about to be broadcast.
+     * Returns whether such a change was pending.
      */
     public boolean clearVisibilityChange(String nick) {
         return visibilityChanges.remove(nick);
@@ -237,7 +240,7 @@ public final class LiveRoom {
         return known == null ? 0 : known.lastNumber();
     }
 
-    /** Returns whether this message of the session has already been committed. */
+    /** Returns whether the message is a duplicate of one that this session has already committed to the room. */
     public boolean isCommitted(String session, Message message, int number) {
         RecentMessages known = recentMessages.get(session);
         String id = message.id();
@@ -266,9 +269,9 @@ public final class LiveRoom {
     }
 
     /**
-     * Selects up to two of the oldest history rows that exceed the configured history length, and returns their key
-     * suffixes. The commit of the next message deletes these rows. Successive calls rotate through the surplus rows, so
-     * that concurrent messages do not all delete the same row.
+     * Returns the key suffixes of up to two old history rows, which the commit of the next message deletes to keep the
+     * history within {@code maxMessages}. Successive calls pick different surplus rows, so that concurrent messages do
+     * not all delete the same row.
      */
     public List<String> surplus(int maxMessages) {
         synchronized (historyKeys) {

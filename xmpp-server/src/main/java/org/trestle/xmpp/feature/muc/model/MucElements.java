@@ -38,7 +38,10 @@ public final class MucElements {
                 .bytes();
     }
 
-    /** Returns the content followed by these elements. */
+    /**
+     * Returns a stanza payload that consists of the serialized {@code content} followed by the elements in
+     * {@code more}.
+     */
     public static Payload with(byte[] content, Element... more) {
         return Payload.of(content).with(more);
     }

@@ -10,8 +10,8 @@ import java.util.concurrent.atomic.AtomicLongArray;
  */
 final class RecentMessages {
     /**
-     * The number of messages that are remembered. It exceeds the number of stanzas that clients send without an
-     * acknowledgement.
+     * The number of recent messages per session that are remembered for duplicate detection. It is larger than the
+     * number of unacknowledged stanzas that a client may resend.
      */
     private static final int WINDOW_MESSAGES = 128;
 
@@ -20,8 +20,8 @@ final class RecentMessages {
         private static final AtomicLongArray EMPTY = new AtomicLongArray(WINDOW_MESSAGES);
 
         /**
-         * Allocated on first use. A session has one ring for sequence numbers and one for message hashes, and most
-         * sessions use only one of them.
+         * The slots of the ring, allocated on first use. This saves memory, because most sessions use only one of their
+         * two rings (sequence numbers and message hashes).
          */
         private volatile AtomicLongArray values = EMPTY;
 
@@ -61,8 +61,9 @@ final class RecentMessages {
     private final Ring numbers = new Ring();
     private final Ring hashes = new Ring();
     /**
-     * The number of further messages that are checked for duplicates. Duplicates can occur only after the session has
-     * moved to another node, so each move resets this count. Used only on the thread that applies the log.
+     * How many of the session's next messages must still be checked for duplicates. Duplicates occur only after the
+     * session has moved to another node, so each move restarts this countdown. Used only on the thread that applies the
+     * log.
      */
     private int remainingChecks;
 

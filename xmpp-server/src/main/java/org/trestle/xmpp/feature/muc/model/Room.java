@@ -42,7 +42,7 @@ public record Room(
 
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
-    /** Creates a room with the default for {@link #archived}. */
+    /** Creates a room whose {@link #archived} setting has its default value. */
     public Room(
             RoomConfig config,
             RoomPrivacy privacy,

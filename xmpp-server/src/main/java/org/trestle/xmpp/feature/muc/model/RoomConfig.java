@@ -36,9 +36,8 @@ public record RoomConfig(
     public static final int MAX_HISTORY_MESSAGES = 50;
 
     /**
-     * The stored value that means that {@link #allowInvites} is true in a members-only room. The usual value 1 cannot
-     * be used there, because older releases store 1 by default and ignore it in members-only rooms. Older releases read
-     * 2 as true.
+     * The stored value for "{@link #allowInvites} is true" in a members-only room. The usual value 1 is ambiguous for
+     * such a room, because older releases store 1 by default and then ignore it. Older releases read 2 as true.
      */
     private static final int MEMBERS_MAY_INVITE = 2;
 

@@ -115,8 +115,8 @@ public sealed interface RoomEvent {
         } else if (event instanceof Left left) {
             out.writeByte(3);
             out.writeUTF(left.who.keySuffix());
-            // Store the departing occupant's presence only for a kick (status code 307), because only then do listeners
-            // need the display name in it.
+            // Store the departing occupant's presence only for a kick (status code 307). Listeners need the presence
+            // only in that case, to read the occupant's display name.
             bytes(out, (left.codes.contains(307) ? left.who : left.who.with(new byte[0])).encode());
             out.writeBoolean(left.nicknameRetained);
             out.writeUTF(left.affiliation.value());

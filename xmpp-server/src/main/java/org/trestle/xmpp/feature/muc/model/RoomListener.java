@@ -6,8 +6,9 @@ import org.trestle.xmpp.jid.BareJid;
  * Receives room events in log order on every node. The methods run on the thread that applies the log and must not
  * block.
  *
- * <p>To do something only once per cluster, a listener does it on the node that hosts the occupant's session, where
- * {@code isLocal} is true. If that node has failed, the first other node that attempts the work does it.
+ * <p>The parameter {@code isLocal} is true only on the node that hosts the occupant's session. A listener uses it for
+ * work that must happen once per cluster. If that node has failed, the other nodes attempt the work, and the first
+ * attempt takes effect.
  */
 public interface RoomListener {
 

@@ -20,10 +20,11 @@ public record RoomPrivacy(String privateMessages, List<String> broadcastRoles, L
     public static final RoomPrivacy DEFAULT = new RoomPrivacy("anyone", ROLES, List.of());
 
     /**
-     * The default of {@link #memberListReaders} in earlier releases. That default disclosed JIDs in violation of
-     * XEP-0045 5.2.1, so a stored value that equals it is now read as an empty list. An owner's deliberate choice of
-     * "member" is stored as {@code "member member"}. This distinguishes it from the old default, and earlier releases
-     * still understand it.
+     * The default of {@link #memberListReaders} in earlier releases. It disclosed JIDs in violation of XEP-0045 5.2.1,
+     * so this stored value is read as an empty list.
+     *
+     * <p>If an owner explicitly chooses "member", the value is stored twice, as {@code "member member"}. That form
+     * differs from the old default, and earlier releases can still read it.
      */
     private static final List<String> FORMER_DEFAULT = List.of("member");
 

@@ -103,15 +103,16 @@ record ModerationHandler(Timers timers) implements RoomExtension {
         }
 
         /**
-         * Builds the notice for the current version of XEP-0425, in which the {@code moderated} element is a child of
-         * the action.
+         * Builds the retraction notice in the current format of XEP-0425: the element {@code done} gets a
+         * {@code moderated} child.
          */
         private Element within(Element.Builder done) {
             return explained(done.child(moderated(MODERATE).build()));
         }
 
         /**
-         * Builds the notice for version 0.2 of XEP-0425, in which the {@code moderated} element contains the action.
+         * Builds the retraction notice in the format of XEP-0425 version 0.2: the element {@code done} is wrapped in a
+         * {@code moderated} element.
          */
         private Element around(Element.Builder done) {
             return explained(moderated(OLD_MODERATE).child(done.build()));

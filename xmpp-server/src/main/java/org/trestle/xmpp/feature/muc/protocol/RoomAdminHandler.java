@@ -43,7 +43,7 @@ final class RoomAdminHandler {
         this.names = names;
     }
 
-    /** Returns the list of all users with a role or an affiliation. */
+    /** Answers a request for the list of users that have a given role or affiliation. */
     Element list(LiveRoom live, Element query, Jid requester, String session) throws RoomException {
         Room room = RoomPresenceHandler.room(live);
         Element wanted = RoomException.ifNull(
@@ -110,7 +110,10 @@ final class RoomAdminHandler {
                         .orElse(null);
     }
 
-    /** Applies all items of a request atomically. */
+    /**
+     * Returns one atomic change that applies all role and affiliation changes ({@code item} elements) of an admin
+     * request.
+     */
     @Nullable
     Change set(LiveRoom live, Element query, Jid requester, String session, List<Message> outgoing)
             throws RoomException {
@@ -216,7 +219,7 @@ final class RoomAdminHandler {
         };
     }
 
-    /** Collects several modifications into one change. */
+    /** Collects the role and affiliation changes of one request, so that they are committed atomically. */
     private final class Edit {
         private final LiveRoom live;
         private final String actor;

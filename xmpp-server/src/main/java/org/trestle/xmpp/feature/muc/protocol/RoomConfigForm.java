@@ -201,9 +201,9 @@ final class RoomConfigForm {
     }
 
     /**
-     * Returns the archive setting of a submitted form. The setting has several field names, and changes if any of these
-     * fields differs from the current value. A client may return the server's field unchanged and set a field with
-     * another name.
+     * Returns whether a submitted form enables archiving. Clients use several field names for this setting, and a
+     * client may echo the server's field unchanged while it sets another one. The setting therefore changes if any of
+     * these fields differs from the current value.
      */
     private static boolean archived(DataForm form, boolean before) throws RoomException {
         for (String field : ARCHIVE_FIELDS) {

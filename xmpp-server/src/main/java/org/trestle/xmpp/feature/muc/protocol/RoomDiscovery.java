@@ -31,7 +31,10 @@ final class RoomDiscovery {
 
     private RoomDiscovery() {}
 
-    /** Describes a service. {@code more} contains the features that its rules add. */
+    /**
+     * Builds the disco#info result of a MUC service. {@code more} lists the additional features that the service's
+     * {@link RoomRules} advertise.
+     */
     static Element service(List<String> more, List<RoomExtension> extensions) {
         List<String> features = new ArrayList<>(List.of(
                 INFO,

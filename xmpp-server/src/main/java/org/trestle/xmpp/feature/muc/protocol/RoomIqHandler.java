@@ -198,7 +198,10 @@ final class RoomIqHandler {
                 iq.isRequest() ? marked(passed, own) : toRequester(passed, live.sessions(receiver.nick())), sender);
     }
 
-    /** Passes the reply of an occupant's account to the occupant that has asked. */
+    /**
+     * Delivers the reply to a vCard or PEP request, which the room had forwarded to an occupant's account, to the
+     * occupant who sent the request.
+     */
     void forwardAccountReply(Iq iq, FullJid to) {
         Iq reply = AccountRequestForwarder.reply(withoutReporter(iq), store.at(to.bareJid()), to.resource());
         if (reply != null) {

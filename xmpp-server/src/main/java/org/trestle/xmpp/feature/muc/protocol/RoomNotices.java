@@ -38,8 +38,8 @@ final class RoomNotices {
     }
 
     /**
-     * Returns the messages that inform users who are not in the room that their affiliation has changed. For a meeting
-     * room the list is empty, because the lobby service sends the invitations there.
+     * Returns the messages that tell users outside the room that their affiliation has changed. The list is empty for a
+     * Jitsi meeting, because the lobby service sends a meeting's invitations.
      */
     List<Message> affiliations(LiveRoom live, Room before, Room now, Jid by) {
         List<Message> messages = new ArrayList<>();

@@ -132,8 +132,8 @@ final class RoomOwnerHandler {
                             notifications.forEach(each -> events.add(RoomEvent.notification(now, occupant, each))));
         }
         adminHandler.apply(change, live, before, now, events);
-        // Write the room's event row after a privacy change even if there are no events. Applying that row makes the
-        // nodes broadcast which occupants have become visible or hidden.
+        // After a change of the privacy settings, publish the list of events even if it is empty. When the nodes apply
+        // this write, they broadcast which occupants have become visible or hidden.
         if (!events.isEmpty() || !now.privacy().equals(before.privacy())) {
             store.publish(change, live, events);
         }

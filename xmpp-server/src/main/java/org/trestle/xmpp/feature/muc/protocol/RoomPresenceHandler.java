@@ -143,8 +143,8 @@ public final class RoomPresenceHandler {
                 holder != null && !holder.jid().bare().equals(from.bare()),
                 Condition.CONFLICT,
                 "this nickname is already in use in this room");
-        // When the room is nearly full, the join also rewrites the room's row. Concurrent joins then conflict, and each
-        // one that is retried checks the occupant limit again.
+        // If the room is nearly full, also rewrite the room's row, so that concurrent joins conflict. A join that loses
+        // the conflict is retried, and then checks the occupant limit again.
         boolean contended =
                 before != null && staleSession == null && store.limits().checkOccupants(live, room, from);
         if (contended || !room.equals(before)) {
@@ -170,7 +170,10 @@ public final class RoomPresenceHandler {
         return change.build();
     }
 
-    /** Returns the room with the affiliation that the rules assign to the joining user. */
+    /**
+     * Returns the room with the joining user's affiliation set as the {@link RoomRules} require. A service account
+     * becomes an owner.
+     */
     private static Room withRuleAffiliation(RoomRules rules, LiveRoom live, Room room, Jid from) {
         Affiliation due = rules.isServiceAccount(from) ? Affiliation.OWNER : rules.affiliation(live.address(), from);
         return due == null || due == room.affiliation(from)
@@ -179,8 +182,8 @@ public final class RoomPresenceHandler {
     }
 
     /**
-     * Creates a room. {@code last} is an empty temporary room that still exists at this address and is replaced, or
-     * null.
+     * Creates a room. If an empty temporary room still exists at this address, {@code last} is that room, and the new
+     * room replaces it. Otherwise {@code last} is null.
      */
     private Room newRoom(Jid owner, boolean locked, RoomConfig config, @Nullable Room last) {
         byte[] salt = new byte[16];
@@ -246,8 +249,8 @@ public final class RoomPresenceHandler {
                 "this nickname is already in use in this room");
         Change.Builder change = Change.of();
         boolean nicknameRetained = remove(change, live, known);
-        // If another session of the same account already has the new nickname, share that nickname and its role, as a
-        // join with that nickname would (XEP-0045 7.6).
+        // If another session of the same account already uses the new nickname, this session shares the nickname and
+        // takes that session's role, just as when joining (XEP-0045 7.6).
         store.put(
                 change, live, holder == null ? present : present.primary(false).with(holder.role()), Change.ABSENT);
         List<RoomEvent> events = new ArrayList<>(departureEvents(

@@ -38,14 +38,14 @@ import org.trestle.xmpp.xml.Element;
  * is a meeting and the requester is not an occupant.
  */
 public final class RoomQuery {
-    /** Produces the stanzas for the requester, with the IQ reply last. */
+    /** Computes the response to a read-only request: the stanzas to send to the requester, with the IQ reply last. */
     public interface Reading {
         List<Stanza> read() throws RoomException;
     }
 
     /**
-     * Adds the writes that carry out the request to a change. It adds none if the room is already in the requested
-     * state.
+     * Carries out a request by adding writes to a pending change. It adds no writes if the room is already in the
+     * requested state.
      */
     public interface Edit {
         void make(Change.Builder change) throws RoomException;
@@ -60,9 +60,10 @@ public final class RoomQuery {
     }
 
     /**
-     * A user who may read the messages of a room.
+     * The result of a successful check that a user may read the messages of a room.
      *
-     * @param moderates whether the user may see the real JIDs of anonymous senders
+     * @param moderates whether the user may see the senders' real JIDs even if the room hides them from ordinary
+     *     occupants
      */
     public record Reader(LiveRoom live, Room room, boolean moderates) {}
 

@@ -82,8 +82,8 @@ final class RoomRegistrationHandler {
     }
 
     /**
-     * Handles a submitted form or a cancellation. Approval requests for the administrators are added to
-     * {@code outgoing}.
+     * Handles a submitted registration form, or a request to cancel a registration. If administrators must approve the
+     * registration, the messages that ask them are added to {@code outgoing}.
      */
     @Nullable
     Change submit(LiveRoom live, Element query, Jid requester, List<Message> outgoing) throws RoomException {

@@ -101,8 +101,9 @@ public final class RoomStanzaDispatcher {
             return;
         }
         if (!(source instanceof Endpoint sender)) {
-            // Ignore a stanza that no client or component connection has sent. It is a bounce that this server
-            // generated for an unreachable occupant, and that occupant is removed anyway when its session ends.
+            // Ignore a stanza that did not come from a client or component connection. Such a stanza is a bounce that
+            // this server generated for an unreachable occupant. No action is needed, because the occupant is removed
+            // when its session ends.
             return;
         }
         try {

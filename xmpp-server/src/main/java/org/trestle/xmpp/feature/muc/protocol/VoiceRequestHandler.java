@@ -31,7 +31,7 @@ final class VoiceRequestHandler {
         this.adminHandler = adminHandler;
     }
 
-    /** Forwards a request to all moderators, or applies a moderator's reply. */
+    /** Forwards a voice request to all moderators, or applies a moderator's answer to such a request. */
     @Nullable
     Change handle(LiveRoom live, DataForm form, Jid from, String session, List<Message> outgoing) throws RoomException {
         RoomPresenceHandler.room(live);

@@ -54,7 +54,10 @@ public final class MucServiceDomains {
         before.stream().filter(each -> !now.contains(each)).forEach(onDisabled);
     }
 
-    /** Returns the room domains in sorted order. {@code domains} are the local domains. */
+    /**
+     * Returns all domains that host a MUC service, sorted. {@code domains} are the server's local domains, each of
+     * which has a {@code conference} subdomain by default.
+     */
     public static Set<String> all(Tables tables, Iterable<String> domains) {
         Set<String> all = new TreeSet<>();
         domains.forEach(each -> all.add(DEFAULT_PREFIX + each));
@@ -69,7 +72,7 @@ public final class MucServiceDomains {
     }
 
     /**
-     * The usage of one service.
+     * The number of rooms and occupants of one MUC service.
      *
      * @param occupants the number of occupants; a user counts once for each room
      */
@@ -115,8 +118,8 @@ public final class MucServiceDomains {
     }
 
     /**
-     * Returns the room domains that are advertised to the users of a local domain: those that belong to this domain,
-     * and those that are not a subdomain of any local domain.
+     * Returns the MUC domains to advertise to the users of a local domain. These are the MUC domains under this domain,
+     * and the MUC domains that are not under any local domain.
      */
     public Set<String> of(String domain) {
         Set<String> all = new TreeSet<>();

@@ -60,13 +60,14 @@ public final class RaftRoomLog implements RoomLog {
     }
 
     /**
-     * Submits the commands that empty or delete the event row of a change that has just been submitted, if needed.
-     * Returns {@code outcome} unchanged.
+     * Frees the row that carries the events of a change which has just been submitted. A follow-up command deletes that
+     * row if the change deletes the room, or empties the row if it is large. Returns {@code outcome} unchanged.
      */
     private CompletionStage<Tables.Outcome> withFollowUps(Change change, CompletionStage<Tables.Outcome> outcome) {
         for (Change.Op op : change.ops()) {
             if (!op.delete() && op.table().equals(RoomStore.EVENTS) && RoomStore.isTransient(op.key())) {
-                // If one of these follow-up commands is lost, the next pass of RoomCleanup deletes or empties the row.
+                // The results of the follow-up commands are not checked. If one fails, the next pass of RoomCleanup
+                // deletes or empties the row.
                 if (deletesRoom(change, RoomStore.roomOf(op.key()))) {
                     tables.commit(Change.of()
                             .delete(RoomStore.ROOMS, RoomStore.roomOf(op.key()), Change.ABSENT)

@@ -16,9 +16,11 @@ import org.trestle.xmpp.feature.muc.model.Occupant;
 import org.trestle.xmpp.feature.muc.model.RoomEvent.GroupMessage;
 
 /**
- * Tracks history rows that were committed but never broadcast, because they were duplicates or their sender had left
- * the room or lost voice. Each node immediately hides these rows from the history, and then deletes them from the
- * replicated table. A node that starts later does not know that they were rejected, and would otherwise show them.
+ * Tracks messages that were committed to a room's history but then rejected instead of broadcast. A message is rejected
+ * if it is a duplicate, or if its sender had left the room or lost voice.
+ *
+ * <p>Each node immediately hides such a message from the history. It then deletes the row from the replicated table,
+ * because a node that starts later cannot tell that the message was rejected.
  */
 public final class RejectedMessages {
     private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
@@ -65,10 +67,10 @@ public final class RejectedMessages {
     }
 
     private boolean isCertain(LiveRoom live, Row row, GroupMessage message) {
-        // Check the sender against the occupant table instead of the in-memory view. That view can be wrong while a
-        // snapshot or a backup is applied, because occupants are applied after messages. The table shows the occupants
-        // at the time of the message only if the room has had no later event, since every change of an occupant writes
-        // an event.
+        // Check the sender against the occupant table, not against the in-memory view. The view can be wrong while a
+        // snapshot or a backup is applied, because messages are applied before occupants.
+        // The table shows the current occupants, and every change of an occupant writes an event. So the table is also
+        // valid for the time of the message, provided that the room has had no later event.
         String prefix = live.address() + "/";
         Row last = tables.get(RoomStore.EVENTS, prefix + RoomStore.TRANSIENT_SUFFIX);
         return last != null

@@ -125,7 +125,8 @@ public final class RoomArchive {
             if (isAtomic(entry)) {
                 write.addTo(change);
             } else {
-                monitor.watch(tables.commit(write.toChange())); // This commit enters the log before the broadcast.
+                // A large message is archived by a separate commit, which precedes the broadcast in the log.
+                monitor.watch(tables.commit(write.toChange()));
             }
         } catch (StoreException refused) {
             throw new RoomException(ArchiveResults.error(refused));
@@ -146,8 +147,8 @@ public final class RoomArchive {
     }
 
     /**
-     * Removes a message from the archive that was committed but then not broadcast, such as a duplicate. Every node
-     * calls this, on the thread that applies the log.
+     * Removes a message from the room's archive. Used for a message that was committed but then not broadcast, such as
+     * a duplicate. Every node calls this, on the thread that applies the log.
      */
     public void remove(LiveRoom live, String id) {
         Room room = live.room();

@@ -28,8 +28,8 @@ public final class RoomCostModel {
     static final String CREATORS = RoomStore.TABLE_PREFIX + "creator";
 
     /**
-     * The largest row of room events that is left in the replicated table. A larger row is replaced by an empty one as
-     * soon as its events have been delivered.
+     * The maximum size of a row of room events that stays in the replicated table after its events have been delivered.
+     * A larger row is then replaced by an empty one.
      */
     public static final int MAX_STORED_EVENT_BYTES = 1 << 10;
 
@@ -43,7 +43,8 @@ public final class RoomCostModel {
     private static final int PREPAID_PARTICIPANT_BYTES = 2_304;
 
     /**
-     * A user or room that has a memory quota, which the stored rows of rooms count against.
+     * The owner of a memory quota: a user, a call bridge or a room. Each stored row of a room counts against one such
+     * quota.
      *
      * @param name a bare JID, the domain of a call bridge, or the address of a room that has its own quota
      */
@@ -104,7 +105,7 @@ public final class RoomCostModel {
         return priorities.of(user) == Priority.ANONYMOUS;
     }
 
-    /** Returns the owner of the quota that a user's presence and messages in a room count against. */
+    /** Returns whose memory quota is charged for a user's presence and messages in a room. */
     Payer ofUser(String room, Jid user) {
         RoomRules rules = rules(room);
         Priority priority = priorities.of(user);
@@ -130,8 +131,8 @@ public final class RoomCostModel {
         Jid jid = creator == null ? null : Jid.parse(creator);
         Payer payer = jid == null ? new Payer(address, RoomMemoryPool.ANONYMOUS) : ofUser(address, jid);
         boolean persistent = room != null && room.config().persistent();
-        // A persistent room whose creator is unknown or anonymous gets its own quota in the memory pool for accounts,
-        // because the room is kept for the sake of the accounts that are affiliated with it.
+        // If the creator of a persistent room is unknown or anonymous, give the room its own quota. That quota is in
+        // the memory pool for accounts, because the room is kept for its affiliated accounts.
         return persistent && payer.pool().isAnonymous() ? new Payer(address, RoomMemoryPool.ACCOUNTS) : payer;
     }
 
@@ -147,8 +148,8 @@ public final class RoomCostModel {
     }
 
     /**
-     * Returns the memory that a room's row counts as. The estimate includes the room's event row, and the decoded
-     * affiliations, which take about three times their stored size.
+     * Estimates the heap usage of a room's main row, which is charged to {@code payer}. The estimate includes the row
+     * for the room's events, and the decoded affiliations, which take about three times their stored size.
      */
     static Charge room(String key, byte[] value, boolean persistent, Payer payer) {
         long bytes = ROOM_OVERHEAD_BYTES + MAX_STORED_EVENT_BYTES + 3L * key.length() + 4L * value.length;

@@ -37,7 +37,10 @@ import org.trestle.xmpp.xml.Element;
 
 /** Builds the discussion history (XEP-0045 7.2.13) and the archive of a room for individual readers. */
 public final class RoomHistory {
-    /** A message with its log index. {@code key} is the key of its row, and is empty for a tombstone. */
+    /**
+     * A message in a room's history. {@code version} is its log index. {@code key} is the key of its row, or empty if
+     * the entry is the tombstone of a retracted message.
+     */
     private record Entry(String key, long version, String id, HistoryEntry stored) {
         boolean isTombstone() {
             return key.isEmpty();
@@ -96,7 +99,7 @@ public final class RoomHistory {
                 MucElements.with(event.content(), added.toArray(Element[]::new)));
     }
 
-    /** Returns all entries, oldest first. */
+    /** Returns all messages in the room's history, including the tombstones of retracted messages, oldest first. */
     private List<Entry> all(LiveRoom live) {
         List<Entry> all = new ArrayList<>();
         List<Row> rows = store.history(live);
@@ -120,7 +123,10 @@ public final class RoomHistory {
         return all;
     }
 
-    /** Returns the history messages that were not archived when they were sent, by their IDs and oldest first. */
+    /**
+     * Returns the history messages that were not archived when they were sent. The map is keyed by message ID and
+     * ordered oldest first.
+     */
     Map<String, HistoryEntry> unarchived(LiveRoom live) {
         Room room = live.room();
         List<Entry> all = all(live);
@@ -151,7 +157,8 @@ public final class RoomHistory {
         if (rules.equals(RoomRules.DEFAULT) || stored.message().nick().isEmpty()) {
             return true;
         }
-        // If the sender's JID was not stored, the room's JID is used, to which the rules grant no privileges.
+        // If the sender's JID was not stored, use the room's JID in its place. The room rules treat that JID as a user
+        // without privileges.
         Jid sender = stored.sender().isEmpty() ? room : Jid.of(stored.sender());
         return sender.equals(reader) || rules.sees(room, reader, sender);
     }
@@ -195,8 +202,8 @@ public final class RoomHistory {
     }
 
     /**
-     * Converts one stored message into an archive result, and hides the sender's real JID as described at
-     * {@link #archive}.
+     * Converts one stored message into an archive result. The sender's real JID is included if {@code moderates} is
+     * true, or if the room is non-anonymous and was so when the message was sent.
      */
     public static ArchivedMessage archived(
             LiveRoom live, Room room, String id, HistoryEntry stored, boolean moderates) {

@@ -13,7 +13,8 @@ import org.trestle.xmpp.policy.Setting;
 import org.trestle.xmpp.stanza.StanzaError.Condition;
 
 /**
- * Limits the number and size of individual items in rooms. {@link RoomQuota} limits their total memory. Thread-safe.
+ * Enforces the individual limits of rooms, such as the number of occupants, the rooms per session and the size of a
+ * subject. {@link RoomQuota} limits the total memory. Thread-safe.
  */
 public final class RoomLimits {
     static final int PRESENCE_BYTES = 64 << 10;
@@ -105,8 +106,8 @@ public final class RoomLimits {
                         .count()
                 : live.occupants().size();
         boolean contended = max - present <= CONTENDED_PLACES;
-        // Count joins that are still being committed, minus a margin. Some of them may already be among the present
-        // occupants, and counting those twice must not make the room appear full.
+        // Joins that are still being committed also count towards the limit. Subtract a margin from them, because some
+        // may already be counted in "present", and double counting could make the room appear full.
         long pending = Math.max(0, quota.pendingJoins(live) - CONTENDED_PLACES);
         RoomException.when(present + pending >= max, Condition.SERVICE_UNAVAILABLE, "this room is full");
         return contended;

@@ -26,8 +26,8 @@ public interface RoomLog {
     CompletionStage<Tables.Outcome> append(Change change);
 
     /**
-     * Submits a change on behalf of a client or component. It fails if another node has taken over the sender's session, so that it
-     * cannot overtake what the sender has sent since.
+     * Submits a change on behalf of a client or component. The change fails if the sender's session has moved to
+     * another node. It could otherwise be applied after stanzas that the sender has since sent through that node.
      */
     CompletionStage<Tables.Outcome> append(Change change, Endpoint sender);
 

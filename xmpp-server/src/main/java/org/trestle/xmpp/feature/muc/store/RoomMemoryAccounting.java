@@ -24,7 +24,10 @@ import org.trestle.xmpp.jid.Jid;
  * the sums from the replicated tables, and adds the changes that it has submitted but not yet applied. Thread-safe.
  */
 public final class RoomMemoryAccounting {
-    /** The memory that counts against one quota. {@code bytes} does not include {@code historyBytes}. */
+    /**
+     * The current usage of one memory quota. {@code historyBytes} is the size of the history messages, and
+     * {@code bytes} is the size of all other rows.
+     */
     record Usage(long bytes, long historyBytes, int rooms, int persistentRooms) {
         static final Usage NONE = new Usage(0, 0, 0, 0);
 
@@ -57,7 +60,7 @@ public final class RoomMemoryAccounting {
         }
     }
 
-    /** Guards the ledger's state. Callers also hold it to make several calls atomic. */
+    /** Guards all memory totals of this class. Callers also hold this lock to make several calls atomic. */
     final Object lock = new Object();
 
     private final Tables tables;
@@ -74,8 +77,8 @@ public final class RoomMemoryAccounting {
     }
 
     /**
-     * Starts watching the replicated tables. Must be called after {@link RoomStore#follow}, because the ledger reads
-     * the rooms that the store has decoded.
+     * Starts watching the replicated tables. Must be called after {@link RoomStore#follow}, because this class reads
+     * the rooms that {@link RoomStore} has decoded.
      */
     public Subscription follow() {
         List<Subscription> watches = new ArrayList<>();
@@ -109,8 +112,8 @@ public final class RoomMemoryAccounting {
     }
 
     /**
-     * Recomputes the memory accounting for all rows of a room, if the room now counts against a different quota, or has
-     * become or ceased to be a meeting.
+     * Recomputes the memory accounting for all rows of a room, if it is out of date. That is the case if the room now
+     * counts against a different quota, or if it has become or ceased to be a Jitsi meeting.
      */
     public void review(String address) {
         synchronized (lock) {
@@ -137,8 +140,8 @@ public final class RoomMemoryAccounting {
     }
 
     /**
-     * Recomputes the memory that one row counts as. The row is read from the table again, so the result is correct in
-     * whatever order change notifications and the initial scan arrive.
+     * Recomputes the estimated memory usage of one row, and updates the totals. The row is read from the table again,
+     * because the initial scan and change notifications may arrive in any order.
      */
     private void update(String address, Entry entry, RowId id) {
         Row row = tables.get(id.table(), id.key());
@@ -181,8 +184,8 @@ public final class RoomMemoryAccounting {
                 ? null
                 : entry.rows.get(new RowId(RoomStore.OCCUPANTS, address + "/" + occupant.keySuffix()));
         if (occupantCharge != null) {
-            // Use the quota of the sender's occupant row. This is the common case, and avoids parsing a JID for each
-            // message.
+            // The sender is still in the room, so charge the message to the same quota as the sender's occupant row.
+            // This is the common case, and avoids parsing a JID for each message.
             return occupantCharge.payer();
         }
         Jid sender = stored.sender().isEmpty() ? null : Jid.parse(stored.sender());
@@ -243,7 +246,7 @@ public final class RoomMemoryAccounting {
         }
     }
 
-    /** Returns the memory charged for each row that counts against this pool. */
+    /** Returns all rows that count against this memory pool, each with its estimated memory usage. */
     public Map<RowId, Charge> charges(RoomMemoryPool pool) {
         synchronized (lock) {
             Map<RowId, Charge> charges = new HashMap<>();

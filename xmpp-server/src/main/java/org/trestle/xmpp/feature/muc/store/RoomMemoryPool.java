@@ -7,13 +7,17 @@ import org.trestle.cluster.budget.Resource;
  * minimum that the others cannot take, and borrows unused memory up to its maximum.
  */
 public enum RoomMemoryPool {
-    /** Anonymous users and guests in ordinary rooms, and the rooms that they create. */
+    /**
+     * The pool for anonymous users and guests in rooms other than Jitsi meetings, and for the rooms that they create.
+     */
     ANONYMOUS(Resource.ROOMS_ANONYMOUS, 5, 25),
-    /** The rooms of Jitsi meetings, the data of their services, and their anonymous participants. */
+    /**
+     * The pool for Jitsi meetings: their rooms, the data of services such as polls, and their anonymous participants.
+     */
     MEETINGS(Resource.ROOMS_MEETINGS, 25, 50),
-    /** Accounts in any room, and the ordinary rooms that they create. */
+    /** The pool for registered users in any room, and for the rooms that they create, except Jitsi meetings. */
     ACCOUNTS(Resource.ROOMS_ACCOUNTS, 30, 55),
-    /** Call bridges, the Jitsi focus and video bridges. */
+    /** The pool that is reserved for call bridges, the Jitsi focus and video bridges. */
     RESERVED(Resource.ROOMS_RESERVED, 15, 100);
 
     final Resource resource;

@@ -36,8 +36,8 @@ import org.trestle.xmpp.stanza.StanzaError.Condition;
  */
 public final class RoomQuota {
     /**
-     * When a {@link RoomMemoryPool} is fuller than this percentage, messages are no longer added to room histories, and users
-     * who already use much memory are refused more.
+     * When a {@link RoomMemoryPool} is fuller than this percentage, messages are no longer added to room histories.
+     * Requests for more memory are also refused if the user already uses a lot.
      */
     public static final int OPTIONAL_PERCENT = 70;
 
@@ -48,13 +48,13 @@ public final class RoomQuota {
     private static final int NEWCOMER_PERCENT = 90;
 
     /**
-     * A change requested by a call bridge or the Jitsi focus is admitted even if its memory pool is full, until all
-     * pools together reach this percentage of the memory for rooms.
+     * The limit for changes that a call bridge or the Jitsi focus requests, as a percentage of the total memory for
+     * rooms. Below this limit, such a change is admitted even if its own memory pool is full.
      */
     private static final int RESERVED_PERCENT = 95;
 
-    // When memory is scarce, a user who uses at most these amounts is still served while users who use more are
-    // refused.
+    // The following sizes define light memory usage. When memory is scarce, only users who stay within them may use
+    // more memory.
     public static final int SMALL_ANONYMOUS_BYTES = 16 << 10;
     private static final int SMALL_ACCOUNT_BYTES = 128 << 10;
     private static final int SMALL_OCCUPANT_ROW_BYTES = 4 << 10;
@@ -64,8 +64,8 @@ public final class RoomQuota {
     private static final int MAX_ANONYMOUS_HISTORY_MESSAGE_BYTES = 16 << 10;
 
     /**
-     * The total memory for rooms that is assumed until every cluster node has recorded its heap size, from which the
-     * real limit is computed.
+     * The provisional total memory for rooms. It applies until every cluster node has recorded its heap size, because
+     * the real limit is computed from these sizes.
      */
     private static final long DEFAULT_CAPACITY_BYTES = 20L << 20;
 
@@ -75,11 +75,14 @@ public final class RoomQuota {
     private final RoomMemoryAccounting ledger;
     private final Map<RoomMemoryPool, Counter> refusals = new EnumMap<>(RoomMemoryPool.class);
 
-    /** The joins that this node has submitted but not yet applied, by room. Guarded by the ledger's lock. */
+    /**
+     * The number of joins that this node has submitted but not yet applied, by room. Guarded by the lock of
+     * {@link RoomMemoryAccounting}.
+     */
     private final Map<String, Integer> pendingJoins = new HashMap<>();
 
     /**
-     * Whether the cluster has reached the feature level {@link Cluster#RESOURCE_LIMITS}. It is cached because it is
+     * Whether all nodes run a release that supports {@link Cluster#RESOURCE_LIMITS}. The value is cached because it is
      * read for every message.
      */
     private volatile boolean ownShare;
@@ -114,8 +117,8 @@ public final class RoomQuota {
      */
     private long capacity() {
         long share = cluster.tables().use(Resource.STATE_ROOMS).limit();
-        // Double the limit while the cluster is below feature level 5. At those levels the limit refers to the stored
-        // size of the rows, whereas this class counts their heap usage, which is about twice as large.
+        // Double the limit until all nodes support resource limits (feature level 5). Before that level, the limit
+        // refers to the stored size of the rows. This class counts their heap usage, which is about twice as large.
         return share == 0 ? DEFAULT_CAPACITY_BYTES : ownShare ? share : 2 * share;
     }
 
@@ -128,8 +131,9 @@ public final class RoomQuota {
     }
 
     /**
-     * Returns the current size limit of a memory pool in bytes. A pool may grow into the memory that the other pools
-     * neither use nor have guaranteed, up to its own maximum.
+     * Returns the current size limit of a memory pool in bytes. This is the total memory for rooms minus the share of
+     * each other pool, which is that pool's usage or its guaranteed minimum, whichever is larger. The result is kept
+     * between this pool's own minimum and maximum.
      */
     public long limit(RoomMemoryPool pool) {
         long percent = capacity() / 100;
@@ -184,8 +188,8 @@ public final class RoomQuota {
     }
 
     /**
-     * Returns whether the room's own rows count against the quota of an anonymous user, a guest or a meeting, as
-     * opposed to that of an account.
+     * Returns whether the room itself is charged to an anonymous user, a guest or a Jitsi meeting, and not to a
+     * registered user.
      */
     boolean isChargedToAnonymous(LiveRoom live) {
         return ledger.payer(live.address().toString()).pool().isAnonymous();
@@ -231,12 +235,12 @@ public final class RoomQuota {
         return used <= onePercent * percent;
     }
 
-    /** The memory that one change adds to the usage of one quota. */
+    /** The additional memory that one change of a room would charge to one user's or room's quota. */
     private static final class Growth {
         final String room;
         long bytes;
         long historyBytes;
-        /** Whether the change only enlarges the presence of existing occupants, and that presence stays small. */
+        /** Whether the change only updates the presence of existing occupants, and each new presence is small. */
         boolean smallUpdate = true;
 
         Growth(String room) {
@@ -283,8 +287,8 @@ public final class RoomQuota {
     }
 
     /**
-     * Adds the memory that the change needs from each quota to {@code growths}. Returns the address of the room if the
-     * change is a join of this session, and otherwise null.
+     * Computes how much additional memory the change charges to each quota, and adds these amounts to {@code growths}.
+     * Returns the room's address if {@code session} joins a room with this change, and otherwise null.
      */
     private @Nullable String measure(Change change, @Nullable String session, Map<Payer, Growth> growths) {
         String joined = null;

@@ -25,8 +25,8 @@ import org.trestle.xmpp.xml.Element;
  * row, which ends the room. {@code RoomCleanup} then deletes any remaining rows in further batches.
  */
 public final class RoomRemoval {
-    // The size limits for the occupants and for the other rows in one batch of deletions. They leave room in a log
-    // command for one oversized occupant and for the event that ends the room.
+    // The following size limits apply to one log command that deletes a room's occupants and other rows. They leave
+    // enough space in the command for one oversized occupant, and for the event that announces the room's destruction.
     private static final int MAX_OCCUPANT_BATCH_BYTES = 160 << 10;
     private static final int MAX_ROW_BATCH_BYTES = 96 << 10;
 
@@ -84,8 +84,9 @@ public final class RoomRemoval {
     }
 
     /**
-     * Adds removals to {@code change} for as many occupants from the start of the collection as fit into one log entry.
-     * Each removed occupant receives only its own unavailable presence, which contains {@code notice}.
+     * Adds writes to {@code change} that remove occupants from a destroyed room. It takes occupants from the start of
+     * the collection until the log entry is full. Each removed occupant receives only its own unavailable presence,
+     * which contains the XML in {@code notice}.
      */
     public static void evict(Change.Builder change, String room, Collection<Occupant> occupants, String notice) {
         List<RoomEvent> events = new ArrayList<>();

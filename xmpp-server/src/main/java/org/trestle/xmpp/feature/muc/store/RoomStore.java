@@ -56,7 +56,7 @@ public final class RoomStore {
     private final RejectedMessages rejectedMessages;
     private volatile @Nullable RoomLimits limits;
     private volatile @Nullable RoomArchive archive;
-    /** Serializes the initial scan of the tables with the changes that arrive from the log. */
+    /** Keeps the initial scan of the tables from running concurrently with the handling of changes from the log. */
     private final ReentrantLock readLock = new ReentrantLock();
 
     private final List<RoomListener> listeners = new CopyOnWriteArrayList<>();
@@ -137,7 +137,8 @@ public final class RoomStore {
     }
 
     /**
-     * Returns whether a key of {@link #EVENTS} belongs to the transient events, which are not stored in the history.
+     * Returns whether a key of the {@link #EVENTS} table identifies a room's row for transient events. These are the
+     * events, such as presence changes, that are not stored in the history.
      */
     static boolean isTransient(String key) {
         return key.endsWith("/" + TRANSIENT_SUFFIX);
@@ -318,8 +319,8 @@ public final class RoomStore {
     }
 
     /**
-     * Adds the creation of a room to {@code change}. {@code more} contains the initial writes of the new room. Any rows
-     * left over from a previous room at the same address are deleted in the same change.
+     * Adds the writes that create a room to {@code change}. {@code more} contains the new room's initial rows. Rows
+     * that are left over from a previous room at the same address are deleted in the same change.
      */
     public void create(Change.Builder change, LiveRoom live, Change more) throws RoomException {
         List<Row> remains = RoomRemoval.dependentRows(tables, live.address().toString());
@@ -387,8 +388,8 @@ public final class RoomStore {
     }
 
     /**
-     * Adds writes to {@code change} that broadcast a message and add it to the history. The history row with this key
-     * is deleted instead of the oldest one.
+     * Adds writes to {@code change} that broadcast a message and add it to the history. The message replaces the
+     * history row with the given key, so the oldest message is not evicted.
      */
     void replaceMessage(Change.Builder change, LiveRoom live, HistoryEntry entry, String key) {
         change.delete(EVENTS, key).put(EVENTS, live.address() + "/" + keySuffix(), entry.encode());
@@ -407,8 +408,9 @@ public final class RoomStore {
      * length.
      */
     List<Row> history(LiveRoom live) {
-        // Read the hidden keys before the rows. A key stops being hidden when its row is deleted, so the opposite order
-        // could return a rejected message.
+        // Read the keys of rejected messages first, and the history rows second. A key leaves the rejected set when its
+        // row is deleted. In the opposite order, a row deleted between the two reads would be returned as a valid
+        // message.
         Set<String> hidden = rejectedMessages.keys();
         List<Row> rows = new ArrayList<>(tables.rows(EVENTS, live.address() + "/"));
         rows.removeIf(row -> row.key().endsWith("/" + TRANSIENT_SUFFIX) || hidden.contains(row.key()));

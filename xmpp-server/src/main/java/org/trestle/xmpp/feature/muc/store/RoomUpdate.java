@@ -33,8 +33,8 @@ public final class RoomUpdate {
     private static final int MAX_CONFLICTS = 50;
 
     /**
-     * The estimated size limit of one change. Occupant updates that do not fit into the same log entry as the room's
-     * row are committed in further entries.
+     * The maximum estimated size of one log entry. The first entry updates the room and as many occupants as fit; the
+     * remaining occupants are updated in further entries.
      */
     private static final int MAX_CHANGE_BYTES = 256 << 10;
 
@@ -47,7 +47,7 @@ public final class RoomUpdate {
     private final UnaryOperator<Room> edit;
     private final Set<String> updatedSessions = new HashSet<>();
 
-    /** The room before the edit; null until the edit has been committed. */
+    /** The state that the room had before the edit. This field is null until the edit has been committed. */
     private @Nullable Room original;
 
     private int conflicts;
@@ -134,11 +134,12 @@ public final class RoomUpdate {
     }
 
     /**
-     * Adds the removals and role changes of the affected occupants to {@code change} and {@code events}, until the
-     * change reaches its size limit.
+     * Removes the occupants that the edited room no longer admits, and updates the role of those whose affiliation has
+     * changed. The writes are added to {@code change} and the notifications to {@code events}. Stops when the change
+     * reaches its size limit.
      *
      * @param usedBytes the size of the change before this call
-     * @return the session IDs of the occupants that were added
+     * @return the session IDs of the occupants that were removed or updated
      */
     private List<String> updateOccupants(
             Change.Builder change, List<RoomEvent> events, List<Row> rows, Room before, Room after, int usedBytes) {

@@ -25,9 +25,9 @@ public final class RoomWriter {
     }
 
     /**
-     * Checks a change against the quota and commits it through {@code commit}, which must append it to the log.
+     * Checks a change against the memory quota, and then passes it to {@code commit}, which must append it to the log.
      *
-     * @param session the session that asked for the change, or null if a service makes it
+     * @param session the ID of the session that requested the change, or null if the server itself makes the change
      */
     public CompletionStage<Tables.Outcome> admit(
             Change change,

@@ -45,7 +45,10 @@ public final class LegacyBookmarks {
         return storage.build();
     }
 
-    /** Returns the stored children of the {@code storage} element that have no native form. */
+    /**
+     * Returns the stored children of the legacy {@code storage} element, such as URL bookmarks, that native bookmarks
+     * (XEP-0402) cannot represent.
+     */
     public static List<Element> otherChildren(AccountTransaction transaction) {
         byte[] others = transaction.get(OTHER_CHILDREN_KEY);
         return others == null ? List.of() : PubSubCodec.decodeElement(others).children();

@@ -20,7 +20,7 @@ public final class PrivateXml {
 
     private PrivateXml() {}
 
-    /** Answers a get with the stored element, or with an empty one if there is none. */
+    /** Answers an IQ get with the requested private XML element, or with an empty element if none is stored. */
     public static Element get(AccountTransaction transaction, Element query) throws StanzaErrorException {
         if (query.children().size() != 1) {
             throw new StanzaErrorException(Condition.NOT_ACCEPTABLE, "the query must contain exactly one element");
@@ -38,7 +38,7 @@ public final class PrivateXml {
         return Element.of("query", NAMESPACE).child(stored).build();
     }
 
-    /** Stores the elements of a set. */
+    /** Handles an IQ set by storing each child of {@code query} as private XML. */
     public static void set(AccountTransaction transaction, Element query) throws StanzaErrorException {
         if (query.children().isEmpty()) {
             throw new StanzaErrorException(Condition.NOT_ACCEPTABLE, "the query must contain an element to store");

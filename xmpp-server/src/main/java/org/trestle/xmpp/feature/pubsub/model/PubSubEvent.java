@@ -22,12 +22,15 @@ public record PubSubEvent(
         @Nullable Jid recipient,
         long delayedMillis) {
 
-    /** Creates an event without payloads for all subscribers. */
+    /** Creates an event that is sent to all subscribers of the node and contains no item payloads. */
     public static PubSubEvent of(Jid service, PubSubNode node, Element content) {
         return new PubSubEvent(service, node, content, content, null, 0);
     }
 
-    /** Returns a builder for the child of an {@code event} element, such as {@code items}, that refers to this node. */
+    /**
+     * Returns a builder for an element with this name, such as {@code items}, to put inside an {@code event} element.
+     * Its {@code node} attribute is already set.
+     */
     public static Element.Builder content(String name, PubSubNode node) {
         return Element.of(name, PubSubNamespaces.EVENT).attribute("node", node.name());
     }

@@ -19,7 +19,7 @@ public final class PubSubLimits {
     /** The maximum number of subscriptions to one node, and also the maximum number of its affiliations. */
     public static final int MAX_SUBSCRIPTIONS = 1000;
 
-    /** The subscriptions that the resources of one bare JID may have to one node. */
+    /** The maximum number of subscriptions to one pubsub node per bare JID, including those of its resources. */
     public static final int MAX_SUBSCRIPTIONS_PER_USER = 16;
 
     /** The maximum total size of one node's configuration, affiliations and subscriptions. */

@@ -1,4 +1,7 @@
-/** The values of publish-subscribe: nodes with their configuration and access rules, items, events, limits and errors. */
+/**
+ * The data model of publish-subscribe: nodes with their configuration and access rules, items, events, limits and
+ * errors.
+ */
 @NullMarked
 package org.trestle.xmpp.feature.pubsub.model;
 

@@ -136,7 +136,10 @@ record EntityCapabilities(String algorithm, String node, String ver) {
                 .toList();
     }
 
-    /** Returns the parts of the extended information in order, or null if a form is invalid or two have the same type. */
+    /**
+     * Returns the strings that the data forms of a disco#info result contribute to the verification string (XEP-0115
+     * 5.1), in sorted order. Returns null if a form is invalid or two forms have the same FORM_TYPE.
+     */
     private static @Nullable List<String> formParts(Element info) {
         Map<String, DataForm> forms = new TreeMap<>(OCTETS);
         for (Element element : children(info, "x", DataForm.NAMESPACE)) {

@@ -44,9 +44,9 @@ public final class InterestTracker {
     private static final Duration RETRY_DELAY = Duration.ofSeconds(10);
 
     /**
-     * The entity capabilities that have been fully processed for a session, meaning that its "+notify" list has been
-     * replicated and the last published items have been sent. During processing the value is {@link #INCOMPLETE}, so
-     * that the processing is repeated after a failover.
+     * The session attribute that records which entity capabilities were last processed. Processing is complete when the
+     * session's "+notify" list has been replicated and the last published items have been sent. Until then the value is
+     * {@link #INCOMPLETE}, so that another node repeats the processing after a failover.
      */
     private static final SessionAttribute<String> HANDLED =
             SessionAttribute.of("pep-capabilities", "", text -> text, text -> text);
@@ -174,8 +174,9 @@ public final class InterestTracker {
     }
 
     /**
-     * Returns the value for {@link #HANDLED}. It includes the size of the session's stored "+notify" list, because
-     * unavailable presence clears that list, and the same capabilities must then be processed again.
+     * Returns the value of {@link #HANDLED} that marks these capabilities as processed. The value includes the size of
+     * the session's stored "+notify" list. Unavailable presence clears that list, so the value no longer matches and
+     * the capabilities are processed again.
      */
     private static String handled(String key, byte[] interests) {
         return key + " " + interests.length;
@@ -184,7 +185,7 @@ public final class InterestTracker {
     private void publish(ClientSession session, String key, NotificationInterests interests) {
         byte[] encoded = interests.encode();
         if (!busy.add(session)) {
-            return; // The running task checks the session's capabilities again when it ends.
+            return; // A task is already running for this session, and rechecks the capabilities when it ends.
         }
         NotificationInterests added = session.get(HANDLED).equals(INCOMPLETE)
                 ? interests
@@ -230,7 +231,8 @@ public final class InterestTracker {
         } else if (stanza instanceof Presence presence
                 ? presence.type() == Presence.Type.UNAVAILABLE
                 : stanza instanceof Message && to.equals(account)) {
-            // Forget the resource: it has become unavailable, or a notification to it has bounced.
+            // Delete the remote resource's "+notify" list, because the resource has become unavailable or a
+            // notification to it has bounced.
             if (isRemoteContact(account, from) || remote.get(account, from) != null) {
                 scheduler.background(from, loop -> remote.remove(account, from));
             }

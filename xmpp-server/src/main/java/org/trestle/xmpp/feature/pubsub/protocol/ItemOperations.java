@@ -89,7 +89,10 @@ record ItemOperations(NodeRepository nodes, PubSubRequest request, PresenceSubsc
         return wanted;
     }
 
-    /** Returns the item of the request after checking it against the node's event type (XEP-0060 4.3), or null if none is needed. */
+    /**
+     * Returns the {@code item} element of a publish request, after checking that it suits the node's configuration
+     * (XEP-0060 4.3). Returns null if the node neither stores items nor delivers payloads.
+     */
     private @Nullable Element item(PubSubNode node) throws StanzaErrorException {
         List<Element> items = request.children("item");
         boolean hasPayloads = node.config().isOn(PubSubOption.DELIVER_PAYLOADS);

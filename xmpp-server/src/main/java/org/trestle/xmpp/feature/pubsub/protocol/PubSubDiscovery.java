@@ -96,7 +96,10 @@ public final class PubSubDiscovery implements AccountDiscoNodeProvider {
         this.runner = runner;
     }
 
-    /** Returns the namespaces that an account (PEP) or the service announces. */
+    /**
+     * Returns the disco#info features of an account's PEP service if {@code personal} is true, and otherwise those of
+     * the publish-subscribe service.
+     */
     public static Set<String> features(boolean personal) {
         Set<String> features = new TreeSet<>(List.of(PubSubNamespaces.PUBSUB, ResultSetPage.NAMESPACE));
         Stream.concat(COMMON_FEATURES.stream(), personal ? PEP_FEATURES.stream() : Stream.empty())

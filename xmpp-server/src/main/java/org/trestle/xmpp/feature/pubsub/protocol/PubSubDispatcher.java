@@ -24,7 +24,10 @@ import org.trestle.xmpp.stanza.Iq;
 import org.trestle.xmpp.stanza.StanzaErrorException;
 import org.trestle.xmpp.xml.Element;
 
-/** Passes each request of XEP-0060 to its operation, in a transaction on the account that stores the node. */
+/**
+ * Dispatches each XEP-0060 request to the operation that handles it. The operation runs in a transaction on the records
+ * of the account that created the pubsub node.
+ */
 public final class PubSubDispatcher {
     private final FeatureContext context;
     private final PubSubIndexStore index;

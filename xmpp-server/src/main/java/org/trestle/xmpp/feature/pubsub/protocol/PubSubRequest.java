@@ -56,7 +56,10 @@ record PubSubRequest(Jid sender, boolean isSet, Element pubsub, Element action, 
         return node;
     }
 
-    /** Returns the name of the node that a create or publish request would create. */
+    /**
+     * Returns the name of the pubsub node that this create or publish request refers to. A create request without a
+     * name (an instant node) gets a generated name.
+     */
     String newNode() throws StanzaErrorException {
         return optionalNode() == null && action.name().equals("create") ? generatedId : node();
     }
@@ -71,7 +74,10 @@ record PubSubRequest(Jid sender, boolean isSet, Element pubsub, Element action, 
                 .toList();
     }
 
-    /** Returns the form in a child of the pubsub element, or null if there is none. */
+    /**
+     * Returns the data form inside the {@code pubsub} element's child named {@code parent}, or null if there is no such
+     * form.
+     */
     @Nullable
     DataForm form(String parent) throws StanzaErrorException {
         Element holder = pubsub.child(parent, pubsub.namespace());
@@ -83,7 +89,7 @@ record PubSubRequest(Jid sender, boolean isSet, Element pubsub, Element action, 
         return form;
     }
 
-    /** Returns a builder for an element of the response with this name. */
+    /** Returns a builder for a response element with this name, in the namespace of the request. */
     Element.Builder element(String name) {
         return Element.of(name, pubsub.namespace());
     }

@@ -48,7 +48,10 @@ public final class PubSubService implements DomainService {
         return true;
     }
 
-    /** Returns the service as an item of a local domain, unless its address is used for something else. */
+    /**
+     * Returns the disco#items entry that lists the pubsub service under a local domain. The list is empty if the
+     * service is not offered, or if another local domain or a component has the service's address.
+     */
     public List<DiscoInfo.Item> items(String domain) {
         String service = PREFIX + domain;
         boolean isTaken = context.services().domains().test(service)

@@ -100,8 +100,8 @@ record SubscriberOperations(NodeRepository nodes, PubSubRequest request, Presenc
     }
 
     /**
-     * Returns the sender's subscriptions or affiliations, whichever the request asks for, at the pubsub nodes that are
-     * stored with the transaction's account.
+     * Returns the sender's subscriptions or affiliations, whichever the request asks for. Only the pubsub nodes that
+     * the transaction's account has created are searched.
      */
     List<Element> ownEntries() {
         String only = request.optionalNode();

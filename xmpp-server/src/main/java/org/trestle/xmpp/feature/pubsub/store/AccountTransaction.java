@@ -33,7 +33,7 @@ public final class AccountTransaction {
         T run(AccountTransaction transaction) throws StanzaErrorException;
     }
 
-    /** The new state of a node. {@code node} is null if it was deleted. */
+    /** The state of a pubsub node after this transaction has changed it. {@code node} is null if it was deleted. */
     record NodeChange(Jid service, String name, @Nullable PubSubNode node) {}
 
     private final BareJid account;
@@ -89,7 +89,8 @@ public final class AccountTransaction {
     }
 
     public void put(String key, byte[] value) {
-        // Reading the old value first also lets the store subtract its size from the account's quota.
+        // Skip the write if the value is unchanged. Reading the old value is needed anyway, so that the store can
+        // subtract its size from the account's quota usage.
         if (!Arrays.equals(get(key), value)) {
             puts.put(key, value);
         }

@@ -46,7 +46,10 @@ public final class NodeRepository {
     /** The bytes that an item's element and attributes add to a response, besides its ID. */
     private static final int ITEM_MARKUP_BYTES = 32;
 
-    /** The key of a stored item, its parts, and the approximate size of the item in a response. */
+    /**
+     * The record key of a stored item, the item ID and publication time that are encoded in that key, and the
+     * approximate size of the item in a response.
+     */
     public record ItemKey(String key, String id, long publishedMillis, int bytes) {}
 
     private final AccountTransaction transaction;
@@ -113,7 +116,10 @@ public final class NodeRepository {
         return names.stream().map(this::find).filter(Objects::nonNull).toList();
     }
 
-    /** Returns a node with the initial configuration for this name. The node is not stored. */
+    /**
+     * Returns a new pubsub node with this name and the default configuration for that name. This method does not store
+     * the node.
+     */
     public PubSubNode initial(String name) {
         PubSubConfig config = isPersonal() ? PubSubConfig.ofPepNode(name) : PubSubConfig.SERVICE_DEFAULT;
         return new PubSubNode(name, transaction.account(), transaction.nowMillis(), config, Map.of(), Set.of());
@@ -166,7 +172,8 @@ public final class NodeRepository {
         transaction.put(nodeKey(node.name()), value);
         transaction.nodeChanged(service, node.name(), node);
         if (before != null && !before.config().equals(node.config())) {
-            // Evict under the old configuration too, so that a longer lifetime does not revive expired items.
+            // Delete the items that exceed the old configuration's limits before applying the new limits. Otherwise,
+            // raising the item lifetime would bring back items that have already expired.
             evict(before);
             evict(node);
             itemsChanged(node, false);
@@ -352,7 +359,11 @@ public final class NodeRepository {
         }
     }
 
-    /** Updates the data that is derived from a PEP node's items. {@code edited} is false if only the configuration changed. */
+    /**
+     * Updates the data that is derived from a PEP node's items: the avatar hash, the vcard-temp and the legacy
+     * bookmarks. {@code edited} is true if items were published or removed, and false if the node's configuration
+     * changed.
+     */
     private void itemsChanged(PubSubNode node, boolean edited) {
         if (isPepNode(node, PubSubNamespaces.AVATAR_METADATA)) {
             Element info = avatarInfo(lastItem(node));

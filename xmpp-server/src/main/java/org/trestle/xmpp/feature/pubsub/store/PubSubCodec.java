@@ -24,7 +24,7 @@ import org.trestle.xmpp.xml.Element;
 import org.trestle.xmpp.xml.ElementReader;
 import org.trestle.xmpp.xml.XmlWriter;
 
-/** Encodes the values of an account's records. */
+/** Encodes and decodes the pubsub data that is stored for an account: nodes, items, vCards and private XML. */
 public final class PubSubCodec {
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 

@@ -37,7 +37,10 @@ import org.trestle.xmpp.stanza.StanzaErrorException;
  * the data. Thread-safe.
  */
 public final class PubSubIndexStore {
-    /** Maps "service/node" to the account that stores a node of a publish-subscribe service. */
+    /**
+     * The table that maps each pubsub node of a publish-subscribe service, as "service/node", to the account that
+     * created it. The node is stored in that account's records.
+     */
     static final String NAMES = "pubsub-nodes";
 
     /**
@@ -49,7 +52,7 @@ public final class PubSubIndexStore {
     /** Maps an account to the SHA-1 hash of its avatar. */
     static final String AVATARS = Accounts.DATA_TABLE_PREFIX + "avatar";
 
-    /** A node and the account that stores it. */
+    /** Identifies a pubsub node by its service and name, together with the account in whose records it is stored. */
     public record Location(BareJid account, Jid service, String name) {}
 
     /** Receives the changes of avatars on the thread that applies the log. */
@@ -86,7 +89,10 @@ public final class PubSubIndexStore {
                         before == null ? null : text(before)));
     }
 
-    /** Returns the account that stores a node of a service, or null if the node does not exist. */
+    /**
+     * Returns the account that created a pubsub node at a service, or null if the node does not exist. The node is
+     * stored in that account's records.
+     */
     public @Nullable BareJid creator(Jid service, String name) {
         Row row = tables.get(NAMES, nameKey(service, name));
         return row == null ? null : BareJid.of(text(row));
@@ -101,8 +107,8 @@ public final class PubSubIndexStore {
     }
 
     /**
-     * Returns the accounts whose records must be searched for the entity's affiliations and subscriptions at a pubsub
-     * service. The index stores only hashes, so the result may include accounts in which nothing is found.
+     * Returns the accounts that have created pubsub nodes at this service with which the entity may be affiliated or to
+     * which it may be subscribed. The index stores only hashes of JIDs, so the result may contain false positives.
      */
     public Set<BareJid> creatorsOfNodesInvolving(Jid service, Jid entity) {
         Set<BareJid> creators = new LinkedHashSet<>();
@@ -119,8 +125,9 @@ public final class PubSubIndexStore {
     }
 
     /**
-     * Returns the pubsub nodes that have a matching affiliate or subscriber. {@code matches} is applied to the
-     * {@link String#hashCode} of the member's bare JID, of its domain, and of its domain's first label.
+     * Returns the pubsub nodes that have an affiliated or subscribed JID which {@code matches} accepts. For each such
+     * JID, {@code matches} is called with three {@link String#hashCode} values: those of the bare JID, of its domain,
+     * and of the domain's first label.
      */
     public List<Location> nodesWithMembers(IntPredicate matches) {
         List<Location> nodes = new ArrayList<>();
@@ -136,8 +143,8 @@ public final class PubSubIndexStore {
     }
 
     /**
-     * Frees the names of the pubsub service nodes that deleted accounts had created. The nodes themselves were deleted
-     * with those accounts.
+     * Removes from the name index the pubsub nodes that deleted accounts had created at a pubsub service, so that the
+     * names can be used again. The nodes themselves were deleted with those accounts.
      */
     public CompletionStage<Void> releaseNames(Predicate<String> isDeleted) {
         Change.Builder change = Change.of();
@@ -206,9 +213,10 @@ public final class PubSubIndexStore {
     }
 
     /**
-     * Returns the hash codes under which a node's affiliates and subscribers are indexed: those of each bare JID, its
-     * domain and the domain's first label. The first label may be the name of a call bridge, and deleting a bridge must
-     * find all JIDs at its domain.
+     * Returns the hash codes under which a pubsub node's affiliated and subscribed JIDs are indexed. Each JID
+     * contributes the hashes of its bare JID, its domain and the domain's first label. The first label is indexed
+     * because it is the name of a call bridge if the JID belongs to one. When a bridge is deleted, its JIDs are found
+     * by that name.
      */
     private static byte[] memberHashes(PubSubNode node) {
         int[] hashes = Stream.concat(node.affiliations().keySet().stream(), node.subscriptions().stream())

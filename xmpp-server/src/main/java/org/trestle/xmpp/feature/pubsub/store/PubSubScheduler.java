@@ -32,7 +32,10 @@ public final class PubSubScheduler {
 
     private static final int HEAP_PERCENT = 4;
 
-    /** One bare JID may use the memory budget for waiting requests divided by this number. */
+    /**
+     * The waiting requests of one bare JID may use at most 1/N of the memory for all waiting requests, where N is this
+     * value.
+     */
     private static final int PEER_SHARE_DIVISOR = 3;
 
     private static final int TASK_BYTES = 1024;

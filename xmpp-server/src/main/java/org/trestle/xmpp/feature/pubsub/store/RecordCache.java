@@ -53,8 +53,8 @@ final class RecordCache {
     }
 
     /**
-     * Adds one page of query results to the cache. Returns the query for the next page if a key listing is incomplete,
-     * and otherwise null.
+     * Adds one page of query results to the cache. If the query lists keys and has more results, returns the query for
+     * the next page. Otherwise returns null.
      */
     @Nullable
     KeyQuery add(KeyQuery query, KeyedPage page) {

@@ -45,8 +45,11 @@ public final class RemoteInterestStore {
     private static final VersionedEncoding FORMAT = new VersionedEncoding(1);
 
     /**
-     * The PEP nodes for which a remote resource wants notifications, the entity capabilities from which that was
-     * learned, and when the row was written.
+     * The stored notification requests of one remote resource.
+     *
+     * @param capabilities identifies the entity capabilities (XEP-0115) that the resource announced
+     * @param interests the PEP nodes for which these capabilities contain "+notify"
+     * @param writtenMillis when the entry was written
      */
     public record Entry(Jid resource, String capabilities, NotificationInterests interests, long writtenMillis) {}
 
@@ -89,7 +92,7 @@ public final class RemoteInterestStore {
         return age(entry) > REFRESH_MILLIS;
     }
 
-    /** Returns the resources of one contact. */
+    /** Returns the unexpired "+notify" entries of all resources of one of the account's remote contacts. */
     public List<Entry> resources(BareJid account, Jid contact) {
         return tables.rows(TABLE, key(account, contact.bare())).stream()
                 .map(RemoteInterestStore::decode)

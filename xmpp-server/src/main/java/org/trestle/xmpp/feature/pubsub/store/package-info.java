@@ -1,4 +1,4 @@
-/** Stores nodes, items, vCards and private XML in the keyed records of their account. */
+/** Stores pubsub nodes, items, vCards and private XML as key-value records of the account that they belong to. */
 @NullMarked
 package org.trestle.xmpp.feature.pubsub.store;
 

@@ -10,7 +10,10 @@ final class VCardConverter {
     static final String TEMP = "vcard-temp";
     static final String V4 = "urn:ietf:params:xml:ns:vcard-4.0";
 
-    /** A vcard-temp element, the corresponding vCard4 element, and the type of its value if it has one. */
+    /**
+     * Maps the name of a vcard-temp element to the name of the corresponding vCard4 element. {@code valueType} is the
+     * vCard4 type of the value, such as {@code text}.
+     */
     private record Mapping(String temp, String v4, String valueType) {
         Mapping(String temp, String v4) {
             this(temp, v4, "text");
